@@ -36,6 +36,7 @@ import {
   PinResult,
   pinChangesToJSON,
   PinCountsInfo,
+  PinsetCount,
   pinOptionsToQuery,
   Privacy,
   RebalancePlanInfo,
@@ -60,7 +61,8 @@ import {
   Trends,
   UntrackedPin,
   Version,
-  WorkerStatus
+  WorkerStatus,
+  withLazyCid
 } from '@ipfs-cluster/api'
 import type {
   CarSelection,
@@ -119,6 +121,17 @@ export interface AddOptions extends AbortOptions {
 export interface LocalOptions extends AbortOptions {
   /** Restrict the call to the contacted peer. @default false */
   readonly local?: boolean
+}
+
+/** Options of listings of the whole pinset. */
+export interface ListingOptions extends AbortOptions {
+  /**
+   * Decodes the CID of each item on first use, which halves the time of a listing that only prints it. Compare such a
+   * CID with `equals`, and do not spread or clone it.
+   *
+   * @default false
+   */
+  readonly lazyCids?: boolean
 }
 
 /** Options of calls that can return the data of another peer. */
@@ -492,9 +505,17 @@ export class ClusterClient {
   }
 
   /** Lists the pinset, or the pins of some types. @throws RangeError if the filter is empty */
-  allocations(filter: readonly PinType[] = ['all'], options: SizeOptions = {}): AsyncIterable<SizedPin> {
+  allocations(
+    filter: readonly PinType[] = ['all'],
+    options: SizeOptions & ListingOptions = {}
+  ): AsyncIterable<SizedPin> {
     const path = `/allocations?${encodeQuery(Object.entries({ filter: typesOf(filter), ...detailsOf(options) }))}`
-    return this.#requester.stream('GET', path, SizedPin, options)
+    return this.#requester.stream('GET', path, options.lazyCids ? withLazyCid(SizedPin) : SizedPin, options)
+  }
+
+  /** Returns the number of pins in the pinset, without a scan. Not available on Go peers. */
+  async allocationCount(options: AbortOptions = {}): Promise<number> {
+    return (await this.#requester.document('GET', '/allocations/count', PinsetCount, options)).count
   }
 
   /** Returns one pin. Throws ApiError with status 404 if the CID is not in the pinset. */
@@ -545,7 +566,7 @@ export class ClusterClient {
    *
    * @param filter - includes only the pins and peers that have one of these statuses. Use 0 to include all.
    */
-  statusAll(filter: StatusFilter = 0, options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
+  statusAll(filter: StatusFilter = 0, options: LocalOptions & ListingOptions = {}): AsyncIterable<GlobalPinInfo> {
     return this.#statusStream(filter, [], options)
   }
 
@@ -954,10 +975,15 @@ export class ClusterClient {
     return { items, ...(header !== undefined && { next: header }) }
   }
 
-  #statusStream(filter: StatusFilter, cids: readonly CID[], options: LocalOptions): AsyncIterable<GlobalPinInfo> {
+  #statusStream(
+    filter: StatusFilter,
+    cids: readonly CID[],
+    options: LocalOptions & ListingOptions
+  ): AsyncIterable<GlobalPinInfo> {
     const names = filter === 0 ? '' : encodeURIComponent(statusFilterNames(filter))
     const query = `local=${options.local === true}&filter=${names}&cids=${cids.map(cidToText).join(',')}`
-    return this.#requester.stream('GET', `/pins?${query}`, GlobalPinInfo, options)
+    const type = options.lazyCids ? withLazyCid(GlobalPinInfo) : GlobalPinInfo
+    return this.#requester.stream('GET', `/pins?${query}`, type, options)
   }
 }
 

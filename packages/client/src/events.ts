@@ -13,8 +13,8 @@ import {
 } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
-import { parseEvents } from './sse.ts'
-import type { ServerSentEvent } from './sse.ts'
+import { parseEvents } from './stream/sse.ts'
+import type { ServerSentEvent } from './stream/sse.ts'
 
 /** Events with their data. */
 export interface EventData {

@@ -19,7 +19,8 @@ export { ClusterClient } from './client.ts'
 export { authority, endpointOf, isPeerAddress, originOf, parseEndpoint, portOrDefault } from './endpoint.ts'
 export { ApiError, hasCode, StallError, TransportError, TruncatedError } from './errors.ts'
 export { failover, roundRobin } from './failover.ts'
-export { parseNdjson } from './ndjson.ts'
+export { batchesOf, flatten } from './stream/batches.ts'
+export { parseNdjson } from './stream/ndjson.ts'
 export type { AbortOptions } from './abort-options.ts'
 export type { AccessClient, UserOptions } from './access.ts'
 export type { AddContent } from './add/content.ts'
@@ -31,6 +32,7 @@ export type {
   ClusterClientComponents,
   ClusterClientInit,
   ContentOptions,
+  ListingOptions,
   LocalOptions,
   SizeOptions,
   UnpinOptions,

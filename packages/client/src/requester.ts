@@ -2,9 +2,10 @@ import { ERROR_CODE_HEADER, FRAMED_STREAM_TYPE, parseJSON, stringify, TOKEN_PREF
 import type { ClosingRecord, JsonValue } from '@ipfs-cluster/api'
 import type { Decoder } from './decoders.ts'
 import { ApiError, StallError, TransportError } from './errors.ts'
-import { describe, parseNdjson } from './ndjson.ts'
+import { flatten } from './stream/batches.ts'
+import { decodeNdjson, describe } from './stream/ndjson.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
-import { unframe } from './unframe.ts'
+import { unframe } from './stream/unframe.ts'
 
 /** Options for all requests of a client. */
 export interface RequesterInit {
@@ -106,12 +107,21 @@ export class Requester {
   }
 
   /** Requests a stream of documents. Throws the error of a failed stream after its last document. */
-  async *stream<T>(
+  stream<T>(
     method: TransportRequest['method'],
     path: string,
     answer: Decoder<T>,
     options: RequestOptions = {}
   ): AsyncGenerator<T, void, void> {
+    return flatten(this.#batches(method, path, answer, options))
+  }
+
+  async *#batches<T>(
+    method: TransportRequest['method'],
+    path: string,
+    answer: Decoder<T>,
+    options: RequestOptions
+  ): AsyncGenerator<T[], void, void> {
     const response = await this.#send(method, path, framed(options))
     const { maxAnswer = DEFAULT_MAX_ANSWER, maxDocument } = this.#init
     yield* this.#documents(response, answer, options.hasLargeDocuments === true ? maxAnswer : maxDocument)
@@ -121,13 +131,13 @@ export class Requester {
     response: TransportResponse,
     answer: Decoder<T>,
     limit = this.#init.maxDocument
-  ): AsyncGenerator<T, void, void> {
+  ): AsyncGenerator<T[], void, void> {
     if (response.status >= 400) throw errorOf(response, await this.#readAll(response))
     if (response.status !== 200 && response.status !== 204) {
       await this.#readAll(response)
       throw new ApiError(response.status, 'expected streaming response with code 200/204')
     }
-    for await (const value of parseNdjson(streamBody(response), limit)) yield answer.fromJSON(value)
+    yield* decodeNdjson(streamBody(response), answer, limit)
   }
 
   /** Requests a stream of documents and collects it, together with a response header. */
@@ -138,9 +148,8 @@ export class Requester {
     options: RequestOptions = {}
   ): Promise<{ items: T[]; header: string | undefined }> {
     const response = await this.#send('GET', path, framed(options))
-    const items: T[] = []
-    for await (const item of this.#documents(response, answer)) items.push(item)
-    return { items, header: response.header(header) }
+    const batches = await Array.fromAsync(this.#documents(response, answer))
+    return { items: batches.flat(), header: response.header(header) }
   }
 
   /** Requests a stream of bytes. Throws the error of a failed stream after its last byte. */

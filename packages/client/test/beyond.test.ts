@@ -6,7 +6,7 @@ import { TransportError } from '../src/index.ts'
 import { batchLines } from '../src/batch.ts'
 import type { BatchChange, BatchPin, ClusterClient, ClusterEvent } from '../src/index.ts'
 import { nodeClient } from '../src/node.ts'
-import { parseEvents } from '../src/sse.ts'
+import { parseEvents } from '../src/stream/sse.ts'
 import { all, open } from './open.ts'
 
 const PEER = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'

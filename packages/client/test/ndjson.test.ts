@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { parseNdjson } from '../src/index.ts'
+import { batchesOf, parseNdjson } from '../src/index.ts'
 
 describe('parseNdjson', () => {
   it('yields the same documents for any chunking', async () => {
@@ -28,6 +28,18 @@ describe('parseNdjson', () => {
     })()
     await expect(reading).rejects.toMatchObject({ code: 'ERR_BAD_RESPONSE', answered: true })
     expect(seen).toEqual([{ a: 1 }])
+  })
+
+  it('has a batch for each chunk', async () => {
+    const batches = batchesOf(parseNdjson(pieces(Buffer.from('1\n2\n33\n4\n5'), 5)))
+    expect(await Array.fromAsync(batches)).toEqual([[1, 2], [33, 4], [5]])
+  })
+
+  it('ends a batch before a malformed line', async () => {
+    const values = parseNdjson(pieces(Buffer.from('1\n2\n{\n3\n'), 100))
+    const batches = batchesOf(values)[Symbol.asyncIterator]()
+    expect((await batches.next()).value).toEqual([1, 2])
+    await expect(batches.next()).rejects.toMatchObject({ code: 'ERR_BAD_RESPONSE' })
   })
 
   it('reports malformed JSON', async () => {

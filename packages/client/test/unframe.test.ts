@@ -2,7 +2,7 @@ import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { TransportError } from '../src/errors.ts'
-import { unframe } from '../src/unframe.ts'
+import { unframe } from '../src/stream/unframe.ts'
 
 const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' }), { maxLength: 4 })
 const errors = fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 2 })

@@ -2,6 +2,7 @@ import { REPLICATION_STATES, matchesFilter, Time } from '@ipfs-cluster/api'
 import type { ReplicationState, GlobalPinInfo, PinCountsInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
+import { batchesOf, flatten } from '@ipfs-cluster/client'
 import type { ClusterClient, LocalOptions, Page, PageOptions } from '@ipfs-cluster/client'
 import { requireExtended } from '../connection/extended.ts'
 import { selectionFlags } from './flags.ts'
@@ -28,19 +29,28 @@ export interface Listing<T> {
  *
  * @throws ExitError if the peer cannot search, and for invalid values
  */
-export async function* selectPins<T>(
+export function selectPins<T>(client: ClusterClient, values: SelectionValues, listing: Listing<T>): AsyncIterable<T> {
+  return flatten(selectBatches(client, values, listing))
+}
+
+/** True if the flags select only some pins, or change their order. */
+export function isSearch({ name, replicas, peer, owner, metadata, newest, limit }: SelectionValues): boolean {
+  return [name, replicas, peer, owner, metadata?.length, newest, limit].some(Boolean)
+}
+
+async function* selectBatches<T>(
   client: ClusterClient,
   values: SelectionValues,
   { all, page }: Listing<T>
-): AsyncGenerator<T, void, void> {
+): AsyncGenerator<readonly T[], void, void> {
   const { name = '', peer = '', owner = '', limit = 0, newest = false } = values
   const match = MATCHES.find((word) => word === (values.match ?? 'exact'))
   if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
   if (limit < 0) throw new ExitError('error : --limit must not be negative')
   const metadata = readMetadata(values.metadata ?? [])
   const replicas = readReplicas(values.replicas ?? '')
-  if (![name, values.replicas, peer, owner, values.metadata?.length, newest, limit].some(Boolean)) {
-    yield* all()
+  if (!isSearch(values)) {
+    yield* batchesOf(all())
     return
   }
   await requireExtended(client, 'search the pinset')
@@ -60,7 +70,7 @@ export async function* selectPins<T>(
       limit: Math.min(PAGE_SIZE, left),
       ...(cursor !== undefined && { cursor })
     })
-    yield* items
+    yield items
     left -= items.length
     cursor = next
   } while (cursor !== undefined && left > 0)
@@ -83,7 +93,7 @@ export function selectStatuses(
     client,
     { name },
     {
-      all: () => client.statusAll(filter, options),
+      all: () => client.statusAll(filter, { ...options, lazyCids: true }),
       page: (page) => client.statusPage(filter, { ...options, ...page })
     }
   )
@@ -114,6 +124,6 @@ export function refuseSelection(given: ReadonlySet<string>, other: string): void
 
 export async function countPins(items: AsyncIterable<unknown>): Promise<number> {
   let count = 0
-  for await (const _ of items) count++
+  for await (const batch of batchesOf(items)) count += batch.length
   return count
 }

@@ -1,19 +1,15 @@
 import { cidToText, escapeControls, parseStatusFilter, STATUS_FILTER_WORDS } from '@ipfs-cluster/api'
 import type { CountedPinInfo, GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { pMapIterable } from 'p-map'
 import { CtlCommand } from '../command.ts'
 import { localFlag, selectionFlags } from '../arguments/flags.ts'
 import type { Printer } from '../output/printer.ts'
 import { countsPrinter, missingPeers, statusPrinter } from '../output/status.ts'
 import { LateFollowers } from '../output/late-followers.ts'
 import { namesFor } from '../peer-names.ts'
-import { withOwnerName } from '../pin/owner-names.ts'
+import { withOwnerName, withOwnerNames } from '../pin/owner-names.ts'
 import { readCid } from '../arguments/parse.ts'
 import { countStatuses, refuseSelection, selectStatuses } from '../arguments/selection.ts'
-
-/** Parallel requests for the names in a table. */
-const CONCURRENCY = 16
 
 const flags = {
   local: localFlag,
@@ -72,9 +68,7 @@ ${[...STATUS_FILTER_WORDS]
               isFiltered ? undefined : await roles()
             )
       const named = (infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<GlobalPinInfo> =>
-        output.isTable
-          ? pMapIterable(infos, (info) => withOwnerName(client, info), { concurrency: CONCURRENCY })
-          : infos
+        output.isTable ? withOwnerNames(client, infos) : infos
       const late = new LateFollowers()
       if (flags.watch) {
         const { watchAll, watchPins } = await import('../watch.ts')

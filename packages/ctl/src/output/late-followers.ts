@@ -1,5 +1,6 @@
 import { escapeControls, LATE_FOLLOWER } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
+import type { GlobalPinInfo, PeerId, PinInfoShort } from '@ipfs-cluster/api'
+import { batchesOf, flatten } from '@ipfs-cluster/client'
 
 /** The maximum number of followers that the warning names. */
 const MAX_NAMED = 5
@@ -9,18 +10,21 @@ export class LateFollowers {
   readonly #names = new Map<PeerId, string>()
 
   without<T extends GlobalPinInfo>(info: T): T {
+    if (!Object.values(info.peerMap).some(isLate)) return info
     const entries = Object.entries(info.peerMap)
-    const late = entries.filter(([, { status, error }]) => status === 'cluster_error' && error.endsWith(LATE_FOLLOWER))
-    if (late.length === 0) return info
-    for (const [peer, { peername }] of late) this.#names.set(peer, peername || peer)
-    return { ...info, peerMap: Object.fromEntries(entries.filter((entry) => !late.includes(entry))) }
+    for (const [peer, entry] of entries) if (isLate(entry)) this.#names.set(peer, entry.peername || peer)
+    return { ...info, peerMap: Object.fromEntries(entries.filter(([, entry]) => !isLate(entry))) }
   }
 
   /** Like {@link without}. It omits a pin that only late followers have reported. */
-  async *withoutEach(infos: AsyncIterable<GlobalPinInfo>): AsyncGenerator<GlobalPinInfo, void, void> {
-    for await (const info of infos) {
-      const kept = this.without(info)
-      if (kept === info || Object.keys(kept.peerMap).length > 0) yield kept
+  withoutEach(infos: AsyncIterable<GlobalPinInfo>): AsyncGenerator<GlobalPinInfo, void, void> {
+    return flatten(this.#withoutIn(batchesOf(infos)))
+  }
+
+  async *#withoutIn(batches: AsyncIterable<readonly GlobalPinInfo[]>): AsyncGenerator<GlobalPinInfo[], void, void> {
+    for await (const infos of batches) {
+      const kept = infos.map((info) => this.without(info))
+      yield kept.filter((info, i) => info === infos[i] || Object.keys(info.peerMap).length > 0)
     }
   }
 
@@ -32,4 +36,8 @@ export class LateFollowers {
     const listed = escapeControls(names.slice(0, MAX_NAMED).join(', ')) + more
     return `warning: left out late or unreachable followers, except for the pins allocated to them: ${listed}\n`
   }
+}
+
+function isLate({ status, error }: PinInfoShort): boolean {
+  return status === 'cluster_error' && error.endsWith(LATE_FOLLOWER)
 }

@@ -1,5 +1,6 @@
 import { writeColored } from '@ipfs-cluster/cli-kit'
 import type { Io, TextSink } from '@ipfs-cluster/cli-kit'
+import { batchesOf } from '@ipfs-cluster/client'
 import { jsonForm, textForm } from './form.ts'
 import type { Encoding, Form } from './form.ts'
 import { paintFor } from './text/paint.ts'
@@ -36,9 +37,9 @@ export class Output {
   /** Prints a stream of values: in JSON, a document for each. */
   async printEach<T>(printer: Printer<T>, values: AsyncIterable<T> | Iterable<T>): Promise<void> {
     let isEmpty = true
-    for await (const value of values) {
-      this.print(printer, value)
-      isEmpty = false
+    for await (const batch of batchesOf(values)) {
+      for (const value of batch) this.print(printer, value)
+      isEmpty &&= batch.length === 0
     }
     if (isEmpty && this.isTable) this.printAll(printer, [])
   }

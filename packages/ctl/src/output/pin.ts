@@ -78,17 +78,11 @@ function cidOf(added: AddedOutput): string {
 }
 
 function pinText(pin: Pin): string {
-  const columns = [
-    cidToText(pin.cid),
-    escapeControls(pin.name),
-    typeOf(pin),
-    placement(pin),
-    depth(pin.maxDepth),
-    `Metadata: ${Object.keys(clientMetadata(pin.metadata) ?? {}).length > 0 ? 'yes' : 'no'}`,
-    `Exp: ${clock(pin.expireAt) ?? '∞'}`,
-    `Added: ${clock(pin.timestamp) ?? 'unknown'}`
-  ]
-  return `${columns.join(' | ')}\n`
+  const metadata = Object.keys(clientMetadata(pin.metadata) ?? {}).length > 0 ? 'yes' : 'no'
+  return (
+    `${cidToText(pin.cid)} | ${escapeControls(pin.name)} | ${typeOf(pin)} | ${placement(pin)} | ${depth(pin.maxDepth)}` +
+    ` | Metadata: ${metadata} | Exp: ${clock(pin.expireAt) ?? '∞'} | Added: ${clock(pin.timestamp) ?? 'unknown'}\n`
+  )
 }
 
 function pinRow(pin: Pin, nameOf: NameOf): Cell[] {
@@ -122,5 +116,7 @@ function depth(maxDepth: number): string {
 
 /** Date and time in the time zone of the peer; undefined for a zero time. */
 function clock(time: Time): string | undefined {
-  return time.isZero ? undefined : time.toString().slice(0, 19).replace('T', ' ')
+  if (time.isZero) return undefined
+  const text = time.toString()
+  return `${text.slice(0, 10)} ${text.slice(11, 19)}`
 }

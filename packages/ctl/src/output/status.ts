@@ -67,11 +67,13 @@ export function missingPeers({ allocations, peerMap }: GlobalPinInfo): string[] 
   return (allocations ?? []).filter((peer) => !Object.hasOwn(peerMap, peer))
 }
 
-function* failureReasons({ peerMap }: GlobalPinInfo): Generator<string, void, undefined> {
+function failureReasons({ peerMap }: GlobalPinInfo): string[] {
+  const reasons: string[] = []
   for (const [peer, { peername, error }] of Object.entries(peerMap)) {
     const reason = plainReason(error)
-    if (reason !== error) yield `${peername || peer}: ${reason}`
+    if (reason !== error) reasons.push(`${peername || peer}: ${reason}`)
   }
+  return reasons
 }
 
 /** Prints the number of pins by status. */

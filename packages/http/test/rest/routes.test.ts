@@ -43,6 +43,12 @@ describe('GET /pins/counts', () => {
   })
 })
 
+it('GET /allocations/count returns the number of pins', async () => {
+  await using served = await serve()
+  await served.send({ method: 'POST', path: '/pins/bafkqabtimvwgy3yk' })
+  expect(await served.send({ path: '/allocations/count' })).toMatchObject({ status: 200, body: '{"count":1}\n' })
+})
+
 describe('GET /health/ready', () => {
   it('supports HEAD without credentials', async () => {
     await using closed = await serve({ basicAuthCredentials: { alice: 'secret' } })

@@ -79,7 +79,12 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     },
     state: only({
       ...reads(state, 'get', 'has', 'getStored', 'list', 'listStored', 'listLines', 'listByCreation'),
-      ...reads(shared.state, 'pinsPerPeer')
+      ...reads(shared.state, 'pinsPerPeer'),
+      async count() {
+        let count = 0
+        for await (const batch of state.listOwned()) count += batch.length
+        return count
+      }
     }),
     local: only({ ...local, ...reads(shared.local, 'version') }),
     metrics: only({}),

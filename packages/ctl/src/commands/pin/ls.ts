@@ -6,7 +6,7 @@ import { selectionFlags } from '../../arguments/flags.ts'
 import { pinPrinter, sizedPinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
-import { countPins, refuseSelection, selectPins } from '../../arguments/selection.ts'
+import { countPins, isSearch, refuseSelection, selectPins } from '../../arguments/selection.ts'
 
 const TYPES: readonly PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
 
@@ -49,11 +49,12 @@ select pins by type, use --filter with these values:
       }
       const types = this.#readTypes(flags.filter)
       const pins = selectPins(client, flags, {
-        all: () => client.allocations(types, details),
+        all: () => client.allocations(types, { ...details, lazyCids: true }),
         page: (options) => client.allocationPage(types, { ...options, ...details })
       })
-      if (flags.count) output.raw(`${await countPins(pins)}\n`)
-      else await output.printEach(printer, pins)
+      if (!flags.count) return output.printEach(printer, pins)
+      const isTotal = types.includes('all') && !isSearch(flags) && !given.has('match') && (await client.isExtended())
+      output.raw(`${await (isTotal ? client.allocationCount() : countPins(pins))}\n`)
     })
   }
 

@@ -1,6 +1,8 @@
+const SURROGATE = /[\ud800-\udfff]/
+
 /** Width in code points, as Go counts it. */
 function textWidth(text: string): number {
-  return [...text].length
+  return SURROGATE.test(text) ? [...text].length : text.length
 }
 
 export function padEnd(text: string, width: number): string {

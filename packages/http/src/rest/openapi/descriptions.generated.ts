@@ -1187,6 +1187,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "SizedPin.timestamp": "Creation time of the pin. The pinset stores it with a precision of one second.",
   "SizedPin.size": "Total size of the distinct blocks in bytes. Omitted if the size is unknown or was not requested.",
   "SizedPin.owners": "Up to 100 users and aliases that keep the CID pinned. Omitted if there are none, or they were not requested.",
+  "PinsetCount": "Size of the pinset.",
+  "PinsetCount.count": "Number of pins of all types.",
   "SizeTotal": "Total size of a set of pins. Replicas do not count, but a block counts once for each pin that contains it.",
   "SizeTotal.bytes": "Sum of the known sizes in bytes.",
   "SizeTotal.unknown": "Number of pins of unknown size, which are not included in `bytes`.",

@@ -1,4 +1,4 @@
-import { ACTIONS, SizedPin } from '@ipfs-cluster/api'
+import { ACTIONS, PinsetCount, SizedPin } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import { line, lines } from '../../reply/reply.ts'
@@ -43,6 +43,17 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
       const { pins, next } = await readPage(cluster, selected, selected.limit, options)
       return pageLines(encode([pins]), next)
     }
+  }),
+  clusterRoute({
+    name: 'allocationCount',
+    method: 'GET',
+    path: '/allocations/count',
+    access: 'pins:read',
+    isExtension: true,
+    summary: 'Counts the pins in the pinset, without a scan',
+    responses: [{ status: 200, doc: 'The number of pins', type: PinsetCount }],
+    errors: { 500: FAILED },
+    handle: async ({ state }) => line(PinsetCount.toLine({ count: await state.count() }))
   }),
   clusterRoute({
     name: 'allocation',

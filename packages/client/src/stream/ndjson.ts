@@ -1,6 +1,9 @@
 import { parseJSON } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import { TransportError } from './errors.ts'
+import { anything } from '../decoders.ts'
+import type { Decoder } from '../decoders.ts'
+import { TransportError } from '../errors.ts'
+import { convertBatch, flatten } from './batches.ts'
 
 /** Longest line in UTF-16 units. The status of one pin in a cluster of 1,000 peers takes about 300 KB. */
 const DEFAULT_MAX_LINE = 16 * 1024 * 1024
@@ -10,26 +13,34 @@ const DEFAULT_MAX_LINE = 16 * 1024 * 1024
  *
  * @throws TransportError `ERR_BAD_RESPONSE` if a line is not JSON, or too long
  */
-export async function* parseNdjson(
+export function parseNdjson(
   body: AsyncIterable<Uint8Array>,
   maxLine: number = DEFAULT_MAX_LINE
 ): AsyncGenerator<JsonValue, void, void> {
+  return flatten(decodeNdjson(body, anything, maxLine))
+}
+
+/** Like {@link parseNdjson}, but decodes the documents, and yields those of each chunk as a batch. */
+export async function* decodeNdjson<T>(
+  body: AsyncIterable<Uint8Array>,
+  documents: Decoder<T>,
+  maxLine: number = DEFAULT_MAX_LINE
+): AsyncGenerator<T[], void, void> {
+  const decode = (line: string): T => {
+    if (line.length > maxLine) throw tooLong(maxLine)
+    return documents.fromJSON(parseDocument(line))
+  }
   const decoder = new TextDecoder()
   let pending = ''
   for await (const chunk of body) {
-    const text = pending + decoder.decode(chunk, { stream: true })
-    let start = 0
-    // The pending text has no line end, so the search starts after it.
-    for (let end = text.indexOf('\n', pending.length); end >= 0; end = text.indexOf('\n', start)) {
-      if (end - start > maxLine) throw tooLong(maxLine)
-      if (end > start) yield parseDocument(text.slice(start, end))
-      start = end + 1
-    }
-    pending = text.slice(start)
+    const lines = decoder.decode(chunk, { stream: true }).split('\n')
+    lines[0] = pending + lines[0]
+    pending = lines.pop() ?? ''
+    yield* convertBatch(lines.filter(Boolean), decode)
     if (pending.length > maxLine) throw tooLong(maxLine)
   }
   pending += decoder.decode()
-  if (pending.trim() !== '') yield parseDocument(pending)
+  if (pending.trim() !== '') yield [decode(pending)]
 }
 
 function parseDocument(line: string): JsonValue {

@@ -1,6 +1,6 @@
 import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
 import type { ClosingRecord } from '@ipfs-cluster/api'
-import { TransportError, TruncatedError } from './errors.ts'
+import { TransportError, TruncatedError } from '../errors.ts'
 
 /** Longest closing record, in UTF-16 units. */
 const MAX_RECORD = 16 << 20

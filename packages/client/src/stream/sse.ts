@@ -1,5 +1,5 @@
 import { createParser } from 'eventsource-parser'
-import { TransportError } from './errors.ts'
+import { TransportError } from '../errors.ts'
 
 /** A server-sent event. */
 export interface ServerSentEvent {
