@@ -52,7 +52,9 @@ async function findInBatch(
     const { count, error } = await countPins(rpc, filter, some, options)
     pinned.push(...some.slice(0, count))
     start += count
-    size = error === undefined ? size * 2 : Math.ceil(Math.min(size, cids.length) / 2)
+    // A node that looks at the first CID only is not sent the others again and again.
+    if (error === undefined) size = count < some.length ? count : size * 2
+    else size = Math.ceil(Math.min(size, cids.length) / 2)
     const [first = ''] = some
     if (error === undefined || (!error.isNotPinned && some.length > 1)) continue
     if (!error.isNotPinned) options.onRefused(first, await refusalOf(rpc, first, error, options))

@@ -32,7 +32,12 @@ export interface PinView {
    */
   statusJson(peerMap: string): string
   /** @throws ClusterError if the pin is damaged */
-  decode(): Pin
+  decodeName(): string
+  /**
+   * @param options - `lazyCid` reads the CID with `parseCidLazily`, for a pin that is only printed
+   * @throws ClusterError if the pin is damaged
+   */
+  decode(options?: { lazyCid?: boolean }): Pin
 }
 
 /** The datastore record of a pin. */

@@ -38,6 +38,7 @@ function damagedView({ key, cause }: UnreadablePin): PinView {
     isAllocatedTo: () => true,
     placementJson: fail,
     statusJson: fail,
+    decodeName: fail,
     decode: fail
   }
 }

@@ -151,11 +151,20 @@ export const REQUEUE_INTERVAL = 60_000
 /** Number of pins above which a listing does not wait for the IPFS node's pinset before its first lines. */
 export const MIN_LOOKUP_PINSET = 10_000
 
+/** Number of pins in those first lines: about a screenful. The rest of the listing waits for their lookup. */
+export const FIRST_LOOKUP_SIZE = 25
+
 /** Number of pins up to which a listing reads the whole pinset at once. */
 export const MAX_BUFFERED_PINSET = 2000
 
 /** Number of pins that a listing of selected pins reads and looks up at once. */
 export const LOOKUP_SIZE = 1000
+
+/** Time that the IPFS node takes to look up a pin, as a multiple of the pin's share in a list of all pins. */
+export const LOOKUP_COST = 10
+
+/** Number of selected pins up to which they are always looked up: the node may have many pins of other applications. */
+export const MAX_PLAIN_LOOKUP = 200
 
 /**
  * Number of operations that a listing returns at once. A listing without I/O yields to the event loop between batches.

@@ -26,7 +26,7 @@ export type {
   StatusCounts
 } from './interface.ts'
 export type { DetailedStatus, StatusEntry, MemberEntry, PeerStatus, SettledStatus } from './listing/status-entry.ts'
-export { detailedEntry, infoOf, mergeSorted, settledStatuses } from './listing/status-entry.ts'
+export { detailedEntry, infoOf, mergeSorted, peerMapOf, settledStatuses } from './listing/status-entry.ts'
 export { settledDetail } from './explain.ts'
 export type { Holdings } from './holdings.ts'
 export { MAX_LISTED_HOLDINGS } from './defaults.ts'

@@ -461,7 +461,7 @@ export class StatelessTracker implements PinTracker {
     if (matchesFilter('cluster_error', filter) && filter !== 0 && (filter & IPFS_STATUSES) === 0)
       await this.#ipfsPinset.probe(options)
     if (keys !== undefined) {
-      yield* this.#pinset.listSome(filter, keys, options)
+      yield* this.#pinset.listSome(filter, keys, { ...options, mayLoad: true })
       return
     }
     const matches = (operation: Operation): boolean => matchesFilter(this.#statusOf(operation), filter)

@@ -1072,6 +1072,35 @@ describe('a change of the pinset', () => {
   })
 })
 
+describe('a listing of selected pins', () => {
+  async function list(count: number): Promise<TrackerStatus[]> {
+    const keys = Array.from({ length: count }, (_, n) => pinKey(testCid(n))).sort()
+    ipfs.calls.length = 0
+    const entries = (await collect(tracker.list(0, { keys }))).flat()
+    return entries.map((entry) => infoOf(entry).status).sort()
+  }
+
+  beforeEach(() => {
+    for (let n = 0; n < 400; n++) settle(n)
+    ipfs.held.delete(testCid(0).toString())
+  })
+
+  it('looks up a few pins', async () => {
+    expect(await list(2)).toEqual(['pinned', 'unexpectedly_unpinned'])
+    expect(ipfs.calls).toEqual(['findPins recursive 2', 'findPins direct 0'])
+  })
+
+  it('lists the pins of the node once for a large share, and looks up only the rest', async () => {
+    expect((await list(300)).slice(298)).toEqual(['pinned', 'unexpectedly_unpinned'])
+    expect(ipfs.calls).toEqual(['pins recursive', 'findPins recursive 1', 'findPins direct 0'])
+  })
+
+  it('reports a node that is down with each pin', async () => {
+    ipfs.down = DOWN
+    expect(await list(300)).toEqual(Array.from({ length: 300 }, () => 'cluster_error'))
+  })
+})
+
 describe('holdings', () => {
   const NONE = { missing: [], unverified: [], retained: [], unfetched: [], unlisted: 0, unlistedRetained: 0 }
   const keysOf = (...numbers: number[]): string[] => numbers.map((n) => pinKey(testCid(n)))

@@ -121,10 +121,9 @@ export class FingerprintSet {
  * @param entry - bytes, or text whose characters are bytes
  */
 export function fingerprint(entry: Uint8Array | string): Fingerprint {
-  const bytes = typeof entry === 'string' ? Buffer.from(entry, 'latin1') : entry
   let [a, b, c] = SEED
-  for (let i = 0; i < bytes.length; i++) {
-    const byte = bytes[i] ?? 0
+  for (let i = 0; i < entry.length; i++) {
+    const byte = typeof entry === 'string' ? entry.charCodeAt(i) & 0xff : (entry[i] ?? 0)
     a = Math.imul(a ^ byte, 0x01000193)
     b = Math.imul(b ^ byte, 0x85ebca6b) ^ (b >>> 15)
     c = Math.imul(c ^ byte, 0xcc9e2d51) ^ (c >>> 13)

@@ -22,9 +22,9 @@ import { isNodeUnreachable } from '../../ipfs/index.ts'
 import { asBackup } from '../../legacy/records-export.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { Facts } from '../../members/trust/facts.ts'
-import { decodePin, keyToText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { asRequested, isChildPin, isRequested, Ledger, policyNameOf } from '../../state/index.ts'
-import type { LedgerStore, PinState, StoredPin } from '../../state/index.ts'
+import { keyToText, pinKey } from '../../state/codec/index.ts'
+import { asRequested, isChildPin, isRequested, Ledger, listViews, policyNameOf } from '../../state/index.ts'
+import type { LedgerStore, PinState, PinView } from '../../state/index.ts'
 import type { Version } from '../aliases/version.ts'
 import type { AliasTable } from '../aliases/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
@@ -47,7 +47,7 @@ export interface BackupsComponents extends RestoreComponents {
   datastore: LedgerStore
   facts: Pick<Facts, 'current' | 'unsupported'>
   consensus: Pick<Consensus, 'caughtUp' | 'hasLoss'>
-  state: RestoreComponents['state'] & Pick<PinState, 'getStored' | 'listStored'>
+  state: RestoreComponents['state'] & Pick<PinState, 'getStored' | 'listLines'>
   pinning: RestoreComponents['pinning'] & Pick<Pinning, 'checkWritable'>
   removalGate: Pick<RemovalGate, 'now' | 'sync' | 'whyOutdated' | 'whyNoMajority'>
   childPins: Pick<ChildPins, 'pinsOf' | 'restore'>
@@ -125,7 +125,7 @@ export class Backups {
         run.records += batch.length
         yield batch.map(({ key, value }) => ({ key, value: Buffer.from(value).toString() }))
       }
-    for await (const batch of state.listStored({ signal: run.signal })) yield await this.#pinEntries(batch, run)
+    for await (const batch of listViews(state, { signal: run.signal })) yield await this.#pinEntries(batch, run)
     for await (const keys of records.index.requestedKeys(run)) {
       const pinned = new Set((await state.getStored(keys, run)).map(({ key }) => key))
       for (const key of keys) if (!pinned.has(key)) yield await this.#withRequests(key, {})
@@ -138,13 +138,13 @@ export class Backups {
     }
   }
 
-  async #pinEntries(batch: readonly StoredPin[], run: Run): Promise<Partial<BackupEntry>[]> {
+  async #pinEntries(batch: readonly PinView[], run: Run): Promise<Partial<BackupEntry>[]> {
     const { records } = this.#components
     const keys = batch.map(({ key }) => key)
     const [sizes, owned] = await Promise.all([records.getMany(SIZES, keys), records.index.filterRequested(keys)])
-    const entriesOf = async (stored: StoredPin, i: number): Promise<Partial<BackupEntry>[]> => {
-      const { key } = stored
-      const pin = readPin(stored, run)
+    const entriesOf = async (view: PinView, i: number): Promise<Partial<BackupEntry>[]> => {
+      const { key } = view
+      const pin = readPin(view, run)
       if (pin === undefined) return owned.has(key) ? this.#withRequests(key, {}) : []
       if (isChildPin(pin) || (isReleased(pin) && !owned.has(key))) return []
       run.pins++
@@ -193,11 +193,11 @@ export class Backups {
   }
 }
 
-function readPin({ key, value }: StoredPin, run: Run): Pin | undefined {
+function readPin(view: PinView, run: Run): Pin | undefined {
   try {
-    return decodePin(value, pinKeyToCid(key))
+    return view.decode({ lazyCid: true })
   } catch (err) {
-    warn(run, `skipped the unreadable pin ${keyToText(key)}: ${messageOf(err)}. Pin it again, or remove it`)
+    warn(run, `skipped the unreadable pin ${keyToText(view.key)}: ${messageOf(err)}. Pin it again, or remove it`)
     return undefined
   }
 }

@@ -1,6 +1,7 @@
 import { TrackerStatusBits } from '@ipfs-cluster/api'
-import type { Pin, ReportedPin, StatusFilter } from '@ipfs-cluster/api'
+import type { Pin, StatusFilter } from '@ipfs-cluster/api'
 import { pinKeyToCid } from '../../state/codec/index.ts'
+import { peerMapOf } from '../../tracker/index.ts'
 import type { ListPinsOptions, StatusEntry } from '../../tracker/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Confirmations, ConfirmOptions } from './confirmations.ts'
@@ -41,9 +42,4 @@ export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsC
       }
     }
   }
-}
-
-function peerMapOf({ peers }: StatusEntry): ReportedPin['peerMap'] {
-  const infos = peers.map((each) => each.info ?? { ...each.source, peer: each.source.peerId, status: each.status })
-  return Object.fromEntries(infos.map((info) => [info.peer, info]))
 }

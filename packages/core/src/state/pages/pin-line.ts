@@ -1,5 +1,5 @@
-import { ClusterError, parseJSON, Pin, Time } from '@ipfs-cluster/api'
-import type { PeerId, PinType } from '@ipfs-cluster/api'
+import { ClusterError, parseJSON, Pin, Time, withLazyCid } from '@ipfs-cluster/api'
+import type { JsonValue, PeerId, PinType } from '@ipfs-cluster/api'
 import { keyOfCidText } from '../codec/index.ts'
 import type { PinView } from '../interface.ts'
 
@@ -107,9 +107,22 @@ export class PinLine implements PinView {
     )
   }
 
-  decode(): Pin {
-    return Pin.fromJSON(parseJSON(Buffer.from(this.text, 'latin1').toString()))
+  decodeName(): string {
+    return parseBytes(this.name) as string
   }
+
+  decode({ lazyCid = false } = {}): Pin {
+    return (lazyCid ? PrintedPin : Pin).fromJSON(parseBytes(this.text))
+  }
+}
+
+const PrintedPin = withLazyCid(Pin)
+
+const NON_ASCII = /[\x80-\xff]/
+
+/** Parses JSON that has one character per UTF-8 byte. */
+function parseBytes(json: string): JsonValue {
+  return parseJSON(NON_ASCII.test(json) ? Buffer.from(json, 'latin1').toString() : json)
 }
 
 /**

@@ -5,7 +5,14 @@ import { byPlacement, isPinnedEverywhere, listViews } from '../../state/index.ts
 import type { PinState, PinView } from '../../state/index.ts'
 import { keyOfBytes } from '../../state/cid-key.ts'
 import { pinKey } from '../../state/codec/index.ts'
-import { LOOKUP_SIZE, MAX_BUFFERED_PINSET, MIN_LOOKUP_PINSET } from '../defaults.ts'
+import {
+  FIRST_LOOKUP_SIZE,
+  LOOKUP_COST,
+  LOOKUP_SIZE,
+  MAX_BUFFERED_PINSET,
+  MAX_PLAIN_LOOKUP,
+  MIN_LOOKUP_PINSET
+} from '../defaults.ts'
 import type { PinShare } from '../interface.ts'
 import type { IpfsPinset, IpfsPinsetSnapshot, PinDemand, SnapshotOptions } from '../ipfs-pinset.ts'
 import type { MemberEntry } from './status-entry.ts'
@@ -62,9 +69,9 @@ export class PinsetListing {
     using held = ipfsPinset.openSnapshot({ isAutomatic, ...(asksIpfs && { size: await this.expectedPins(options) }) })
     const tally = settledCounts.newTally()
     try {
-      // An IPFS node takes seconds to list a large pinset, so the first batch is looked up separately and need not
-      // wait.
-      const looksUp = asksIpfs && count > MIN_LOOKUP_PINSET
+      // An IPFS node takes seconds to list a large pinset, so the first pins are looked up separately and need not
+      // wait. That gains nothing if the filter most likely hides them.
+      const looksUp = asksIpfs && count > MIN_LOOKUP_PINSET && matchesFilter('pinned', filter)
       const load = (): Promise<void> => {
         const recursive = held.load(options, ['recursive'])
         // The promise may reject before it is awaited, so an empty handler prevents an unhandled rejection.
@@ -77,7 +84,7 @@ export class PinsetListing {
       const pages = listViews(state, options)
       // A small pinset is read as a whole, while other peers list their pins.
       const batches = count <= MAX_BUFFERED_PINSET ? await Array.fromAsync(pages) : pages
-      for await (const batch of batches) {
+      for await (const batch of looksUp ? splitFirst(batches) : batches) {
         if (looksUp && loading === undefined) {
           await held.find(this.#demandsOf(batch), options)
           loading = load()
@@ -115,11 +122,16 @@ export class PinsetListing {
     return sets.values().reduce((sum, set) => sum + (set.peers === undefined ? set.count : 0), allocated)
   }
 
-  /** Like {@link list}, for some pins only. */
+  /**
+   * Like {@link list}, for some pins only.
+   *
+   * @param options - `mayLoad` allows a list of all pins of the IPFS node in place of many lookups. As in {@link list},
+   *   only the known refusals are found then
+   */
   async *listSome(
     filter: StatusFilter,
     keys: readonly string[],
-    options: AbortOptions
+    { mayLoad = false, ...options }: AbortOptions & { mayLoad?: boolean }
   ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     const { state, ipfsPinset } = this.#components
     const asksIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
@@ -128,10 +140,23 @@ export class PinsetListing {
       const batches = await Array.fromAsync(listViews(state, { ...options, keys: some }))
       using held = ipfsPinset.openSnapshot()
       const demands = batches.flatMap((batch) => this.#demandsOf(batch))
-      if (asksIpfs) await held.find(demands, options)
+      if (asksIpfs) await held.find(mayLoad ? await this.#loadIfMany(held, demands, options) : demands, options)
       const settled = settledStatuses(this.#components.source())
       for (const batch of batches) yield this.#statusesOf(batch, { filter, held, settled })
     }
+  }
+
+  /**
+   * Loads the pins of the IPFS node if that takes less time than looking up the demanded ones.
+   *
+   * @returns the pins that still need a lookup
+   */
+  async #loadIfMany(held: IpfsPinsetSnapshot, demands: PinDemand[], options: AbortOptions): Promise<PinDemand[]> {
+    if (demands.length <= MAX_PLAIN_LOOKUP || demands.length * LOOKUP_COST < (await this.expectedPins(options)))
+      return demands
+    // After a failure, the lookup reports the error with each pin.
+    await held.load(options, ['recursive']).catch(() => options.signal?.throwIfAborted())
+    return demands.filter((pin) => !held.has(pin) || this.#components.ipfsPinset.refused.has(pin.cid))
   }
 
   /** Yields the pins that the IPFS node is known to refuse, sorted by key, without a scan of the pinset. */
@@ -183,6 +208,18 @@ export class PinsetListing {
   /** Returns the pins whose status depends on the IPFS node. */
   #demandsOf(pins: readonly PinView[]): PinDemand[] {
     return pins.filter((pin) => !pin.isDamaged && this.#isWanted(pin) && this.#operationOf(pin) === undefined)
+  }
+}
+
+/** Yields the first {@link FIRST_LOOKUP_SIZE} pins as a batch of their own. */
+async function* splitFirst(
+  batches: AsyncIterable<readonly PinView[]> | Iterable<readonly PinView[]>
+): AsyncGenerator<readonly PinView[], void, undefined> {
+  let isFirst = true
+  for await (const batch of batches) {
+    if (isFirst) yield* [batch.slice(0, FIRST_LOOKUP_SIZE), batch.slice(FIRST_LOOKUP_SIZE)]
+    else yield batch
+    isFirst = false
   }
 }
 

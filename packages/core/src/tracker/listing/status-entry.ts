@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import type { PinInfo, ReportedPin, TrackerStatus } from '@ipfs-cluster/api'
 import type { PinView } from '../../state/index.ts'
 import type { StatusSource } from '../status.ts'
 import { settledInfo } from '../status.ts'
@@ -74,6 +74,12 @@ export function infoOf({ pin, peers: [peer] }: MemberEntry): PinInfo {
   if (peer.info !== undefined) return peer.info
   if (pin === undefined) throw new ClusterError('ERR_INTERNAL', 'a pin was listed without its details')
   return settledInfo(pin.decode(), peer.source, peer.status)
+}
+
+/** The statuses of an entry by peer, as far as `replicasOf` needs them. */
+export function peerMapOf({ peers }: StatusEntry): ReportedPin['peerMap'] {
+  const infos = peers.map((each) => each.info ?? { ...each.source, peer: each.source.peerId, status: each.status })
+  return Object.fromEntries(infos.map((info) => [info.peer, info]))
 }
 
 /** Caches the queued form of each status, so that the pins of a listing still share one status and need no decoding. */

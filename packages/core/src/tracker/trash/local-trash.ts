@@ -9,8 +9,8 @@
  * their own, so that no user can displace the options and the replicas of the operator by pinning the CID.
  */
 import type { PeerId, Pin, TrashUsage } from '@ipfs-cluster/api'
-import { emptyPin, parseCid, peerIdToBytes } from '@ipfs-cluster/api'
-import { cidTextOfKey, encodePin, isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { emptyPin, peerIdToBytes } from '@ipfs-cluster/api'
+import { cidTextOfKey, encodePin, isPinKey, keyOfCidText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import type { IpfsConnector, IpfsUnpinOptions } from '../../ipfs/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
@@ -362,8 +362,9 @@ export class LocalTrash implements Startable {
   async *untracked(options: AbortOptions): AsyncGenerator<CID[]> {
     const { ipfs, state } = this.#components
     for await (const pins of ipfs.pins(['recursive', 'direct'], options)) {
-      const cids = new Map(pins.map(({ cid }) => parseCid(cid)).map((cid) => [pinKey(cid), cid]))
-      for (const { key } of await state.getStored([...cids.keys()])) cids.delete(key)
+      const keys = new Set(pins.map(({ cid }) => keyOfCidText(cid)))
+      for (const { key } of await state.getStored([...keys])) keys.delete(key)
+      const cids = new Map(keys.values().map((key) => [key, pinKeyToCid(key)]))
       for (const [key, cid] of cids)
         if (isProbeCid(cid) || this.#components.isProvisional(cid) || (await this.get(key))) cids.delete(key)
       if (cids.size > 0) yield [...cids.values()]
