@@ -5,6 +5,7 @@ import type { Cluster, PeerRow } from '@ipfs-cluster/core'
 export class LivePeers {
   readonly #rows: ReadonlyMap<PeerId, PeerRow>
   readonly #roles: ReturnType<Cluster['peerRoles']>
+  #allAddresses: readonly Multiaddr[] | undefined
 
   constructor(cluster: Pick<Cluster, 'members' | 'peerRoles'>) {
     this.#rows = new Map(cluster.members.rows().map((row) => [row.id, row]))
@@ -25,7 +26,12 @@ export class LivePeers {
       const status = this.isDown(peer) ? 'cluster_error' : 'pinned'
       return [peer, { status, ipfsPeerId: this.#rows.get(peer)?.ipfsId ?? '' }] as const
     })
-    return { ...pin, peerRoles: this.#roles, peerMap: { ...Object.fromEntries(settled), ...unsettled } }
+    return this.reported(pin, { ...Object.fromEntries(settled), ...unsettled })
+  }
+
+  /** Adds the roles of the peers to the statuses of a pin. */
+  reported({ cid, metadata, allocations }: AllocatedPin, peerMap: ReportedPin['peerMap']): ReportedPin {
+    return { cid, metadata, allocations, peerRoles: this.#roles, peerMap }
   }
 
   /** True if a peer is down, or is not a member. A peer whose liveness is unknown does not count as down. */
@@ -35,9 +41,13 @@ export class LivePeers {
   }
 
   /** Addresses of the IPFS nodes that pin the content. These are the nodes of the allocated peers, or of all peers. */
-  delegatesOf({ allocations }: Pick<Pin, 'allocations'>): Multiaddr[] {
+  delegatesOf({ allocations }: Pick<Pin, 'allocations'>): readonly Multiaddr[] {
     const isEverywhere = allocations === null || allocations.length === 0
-    const peers = isEverywhere ? [...this.#rows.keys()].sort() : allocations
+    if (!isEverywhere) return this.#addressesOf(allocations)
+    return (this.#allAddresses ??= this.#addressesOf([...this.#rows.keys()].sort()))
+  }
+
+  #addressesOf(peers: readonly PeerId[]): Multiaddr[] {
     return [...new Set(peers.flatMap((peer) => this.#rows.get(peer)?.ipfsAddresses ?? []))]
   }
 }

@@ -1,11 +1,13 @@
 import { ClusterError, defaultPinOptions, POLICY_KEY } from '@ipfs-cluster/api'
 import type { Pin, PinLabels, PinOptions } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
+import { peerMapOf } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { creationTime, ROOT_TYPES, typeBitsOf, notPinned } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { AbortOptions, KeyedQueue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
 import { compareNewest, pageOf } from '../pinset/creation-order.ts'
 import { pinPredicate } from '../pinset/pin-predicate.ts'
 import type { PinningService } from './interface.ts'
@@ -16,7 +18,7 @@ import type { PinRequest } from './pin-request.ts'
 import type { PinResults, PinStatus } from './pin-status.ts'
 import { search } from './search.ts'
 import { StatusPredicate } from './status-predicate.ts'
-import { requestStatus, STATUS_CONCURRENCY } from './pinsvc-status.ts'
+import { pinsvcStatusOf, requestStatus, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 
 /**
@@ -149,14 +151,37 @@ export class PinsetService implements PinningService {
     options: AbortOptions
   ): Promise<PinStatus[]> {
     const peers = this.#peers()
-    const described: PinStatus[] = []
-    for (let start = 0; start < page.length; start += STATUS_CONCURRENCY) {
-      const requests = page.slice(start, start + STATUS_CONCURRENCY).map(async ({ key }) => {
-        const pin = await this.#find(pinKeyToCid(key), options)
-        return pin && this.#describe(pin, peers, options)
-      })
-      for (const status of await Promise.all(requests)) {
-        if (status !== undefined && (statuses === undefined || statuses.has(status.status))) described.push(status)
+    const keys = page.map(({ key }) => key)
+    // A short page needs one round of requests, which go only to the holders of its pins.
+    const found =
+      keys.length > STATUS_CONCURRENCY ? await this.#describeListed(keys, peers, options) : new Map<string, PinStatus>()
+    const request = async (key: string): Promise<void> => {
+      const pin = await this.#find(pinKeyToCid(key), options)
+      if (pin !== undefined) found.set(key, await this.#describe(pin, peers, options))
+    }
+    await pMap(
+      keys.filter((key) => !found.has(key)),
+      request,
+      { concurrency: STATUS_CONCURRENCY }
+    )
+    return keys.flatMap((key) => found.get(key) ?? []).filter(({ status }) => statuses?.has(status) !== false)
+  }
+
+  /** Describes pins by key, with one listing from each peer. Omits the pins that the listing does not contain. */
+  async #describeListed(
+    keys: readonly string[],
+    peers: LivePeers,
+    options: AbortOptions
+  ): Promise<Map<string, PinStatus>> {
+    const described = new Map<string, PinStatus>()
+    for await (const entries of this.#cluster.listStatuses(0, { ...options, keys: keys.toSorted() })) {
+      for (const entry of entries) {
+        const { key, pin: view } = entry
+        const pin =
+          view?.isDamaged === false ? view.decode({ lazyCid: true }) : await this.#find(pinKeyToCid(key), options)
+        if (pin === undefined || !isServed(pin)) continue
+        const status = pinsvcStatusOf(peers.reported(pin, peerMapOf(entry)), pin, (peer) => peers.isDown(peer))
+        described.set(key, pinStatus(pin, status, peers, key))
       }
     }
     return described
@@ -174,13 +199,17 @@ export class PinsetService implements PinningService {
     return new LivePeers(this.#cluster)
   }
 
-  /** Shards, and sharded pins without an erasure code, are not pins of the service. */
   async #find(cid: CID, options: AbortOptions): Promise<Pin | undefined> {
     const pin = await this.#cluster.state.get(cid, options)
-    return pin !== undefined && (typeBitsOf(pin) & ROOT_TYPES) !== 0 ? pin : undefined
+    return pin !== undefined && isServed(pin) ? pin : undefined
   }
 }
 
-function pinStatus(pin: Pin, status: PinsvcStatus, peers: LivePeers): PinStatus {
-  return { status, created: creationTime(pinKey(pin.cid), pin.timestamp), pin, delegates: peers.delegatesOf(pin) }
+/** Shards, and sharded pins without an erasure code, are not pins of the service. */
+function isServed(pin: Pin): boolean {
+  return (typeBitsOf(pin) & ROOT_TYPES) !== 0
+}
+
+function pinStatus(pin: Pin, status: PinsvcStatus, peers: LivePeers, key = pinKey(pin.cid)): PinStatus {
+  return { status, created: creationTime(key, pin.timestamp), pin, delegates: peers.delegatesOf(pin) }
 }

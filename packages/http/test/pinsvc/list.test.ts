@@ -62,6 +62,16 @@ describe('a list of pins', () => {
     expect(calls).toEqual([49, 48, 47].map((n) => `status ${cidTextOf(n)}`))
   })
 
+  it('describes a long page with one listing, and as a short page does', async () => {
+    for (let n = 0; n < 60; n++) served.cluster.put(pinOf(n, NOW + n, { name: `é ${n}` }))
+    const listStatuses = jest.spyOn(served.cluster, 'listStatuses')
+    const { results } = await served.list({ limit: '50' })
+    expect(listStatuses.mock.calls.flatMap(([, options]) => options?.keys?.length ?? [])).toEqual([50])
+    listStatuses.mockRestore()
+    expect(results).toHaveLength(50)
+    expect(results.slice(0, 10)).toEqual((await served.list()).results)
+  })
+
   it.each([
     ['exact', 'Report', ['Report']],
     ['iexact', 'rEPORT', ['Report', 'report']],

@@ -1,5 +1,7 @@
-import { ClusterError, isReleased, quote, tryParseCid } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import { ClusterError, isReleased, parseCidLazily, quote, tryParseCid } from '@ipfs-cluster/api'
+import type { Pin, PinMode } from '@ipfs-cluster/api'
+import { listViews } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { PinView } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { CID } from 'multiformats/cid'
 import { document } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -20,6 +22,9 @@ interface Listing {
   readonly name: string
   readonly encodeCid: CommandRequest['encodeCid']
 }
+
+type ListedPin = Pick<Pin, 'cid' | 'mode' | 'name'>
+type Batches = AsyncIterable<readonly ListedPin[]>
 
 function readListing({ query, encodeCid }: CommandRequest): Listing {
   const text = query.get('type') || 'all'
@@ -46,16 +51,47 @@ export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
     const listing = readListing(request)
     // The Go release treats an empty `arg` as absent.
     if (args.join('') === '' && params['arg'] === undefined)
-      return list((waitForPins ? cluster.confirmed : cluster.state).list({ signal }), listing)
+      return list(waitForPins ? singly(cluster.confirmed.list({ signal })) : pinset(cluster, signal), listing)
     // As in Kubo, `name` does not filter arguments.
     const options = { ...listing, name: '' }
     const pins = findEach(context, args, options, signal)
-    if (options.isStream && args.length > 1) return list(pins, options)
+    if (options.isStream && args.length > 1) return list(singly(pins), options)
     const encode = options.isStream ? pinObject : pinMember
     const text = [...new Set(await Array.fromAsync(pins, (pin) => encode(pin, options)))].join(',')
     return document(options.isStream ? text : `{"Keys":{${text}}}`)
   }
 })
+
+/** Lists the pinset in batches, and decodes only what is printed. */
+async function* pinset({ state }: ProxyContext['cluster'], signal: AbortSignal): Batches {
+  for await (const views of listViews(state, { signal })) {
+    // Only a pin that expires can have been released.
+    const listed = views.filter(
+      (view) => !view.isDamaged && !(view.expires && isReleased(view.decode({ lazyCid: true })))
+    )
+    yield listed.map((view) => new ViewedPin(view))
+  }
+}
+
+class ViewedPin implements ListedPin {
+  readonly cid: CID
+  readonly mode: PinMode
+  readonly #view: PinView
+
+  constructor(view: PinView) {
+    this.cid = parseCidLazily(view.cid)
+    this.mode = view.maxDepth === 0 ? 'direct' : 'recursive'
+    this.#view = view
+  }
+
+  get name(): string {
+    return this.#view.decodeName()
+  }
+}
+
+async function* singly(pins: AsyncIterable<Pin>): Batches {
+  for await (const pin of pins) if (!isReleased(pin)) yield [pin]
+}
 
 async function* findEach(
   context: ProxyContext,
@@ -65,7 +101,7 @@ async function* findEach(
 ): AsyncGenerator<Pin, void, undefined> {
   for (const arg of args) {
     const pin = await find(context, await readArgument(context.cluster, arg, signal), signal)
-    if (pin === undefined || !isListed(pin, options)) {
+    if (pin === undefined || isReleased(pin) || !isListed(pin, options)) {
       throw new ClusterError('ERR_NOT_PINNED', `Error: path '${arg}' is not pinned`)
     }
     yield pin
@@ -89,7 +125,7 @@ async function find({ cluster, waitForPins }: ProxyContext, cid: CID, signal: Ab
   }
 }
 
-async function list(pins: AsyncIterable<Pin>, options: Listing): Promise<Reply> {
+async function list(pins: Batches, options: Listing): Promise<Reply> {
   if (options.isStream) return { kind: 'lines', status: 200, eager: true, lines: pinLines(pins, options) }
   return documentOrStream(keysMap(pins, options))
 }
@@ -112,33 +148,38 @@ async function* followedBy(start: string, texts: AsyncIterable<string>): AsyncGe
   yield '\n'
 }
 
-async function* pinLines(pins: AsyncIterable<Pin>, options: Listing): AsyncGenerator<string, void, undefined> {
-  for await (const pin of pins) if (isListed(pin, options)) yield `${pinObject(pin, options)}\n`
+async function* pinLines(batches: Batches, options: Listing): AsyncGenerator<string, void, undefined> {
+  for await (const pins of batches) {
+    const lines = pins.filter((pin) => isListed(pin, options)).map((pin) => `${pinObject(pin, options)}\n`)
+    if (lines.length > 0) yield lines.join('')
+  }
 }
 
-async function* keysMap(pins: AsyncIterable<Pin>, options: Listing): AsyncGenerator<string, void, undefined> {
+async function* keysMap(batches: Batches, options: Listing): AsyncGenerator<string, void, undefined> {
   yield '{"Keys":{'
   let separator = ''
-  for await (const pin of pins) {
-    if (!isListed(pin, options)) continue
-    yield separator + pinMember(pin, options)
+  for await (const pins of batches) {
+    const members = pins.filter((pin) => isListed(pin, options)).map((pin) => pinMember(pin, options))
+    if (members.length === 0) continue
+    yield separator + members.join(',')
     separator = ','
   }
   yield '}}'
 }
 
-function isListed(pin: Pin, options: Listing): boolean {
-  return (options.type === 'all' || options.type === pin.mode) && pin.name.includes(options.name) && !isReleased(pin)
+function isListed(pin: ListedPin, { type, name }: Listing): boolean {
+  return (type === 'all' || type === pin.mode) && (name === '' || pin.name.includes(name))
 }
 
-function pinObject(pin: Pin, options: Listing): string {
+function pinObject(pin: ListedPin, options: Listing): string {
   return `{"Cid":"${options.encodeCid(pin.cid)}",${nameOf(pin, options)}"Type":"${pin.mode}"}`
 }
 
-function pinMember(pin: Pin, options: Listing): string {
+function pinMember(pin: ListedPin, options: Listing): string {
   return `"${options.encodeCid(pin.cid)}":{${nameOf(pin, options)}"Type":"${pin.mode}"}`
 }
 
-function nameOf({ name }: Pin, { hasNames }: Listing): string {
-  return hasNames && name !== '' ? `"Name":${quote(name)},` : ''
+function nameOf(pin: ListedPin, { hasNames }: Listing): string {
+  const name = hasNames ? pin.name : ''
+  return name === '' ? '' : `"Name":${quote(name)},`
 }
