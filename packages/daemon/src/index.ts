@@ -2,8 +2,8 @@
  * @packageDocumentation
  *
  * Code shared by the programs that run a peer: log, shutdown signals, embedded IPFS node, datastore migration, error
- * messages, and the running peer itself. `@ipfs-cluster/daemon/log-levels` is a separate entry that
- * loads nothing else.
+ * messages, and the running peer itself. The entries `log-levels`, `cluster-record` and `failure`
+ * load nothing else, for short commands.
  *
  * @example
  * using stop = new StopSignals(process.stderr)

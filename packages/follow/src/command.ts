@@ -1,6 +1,6 @@
 import { ExitError, GoCommand, sharesTerminal, shellWord } from '@ipfs-cluster/cli-kit'
 import { ConfigError } from '@ipfs-cluster/config'
-import { adviceFor, stepToName } from '@ipfs-cluster/daemon'
+import { adviceFor, stepToName } from '@ipfs-cluster/daemon/failure'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { exists } from './files.ts'
 import { followerDirectory, followersDirectory } from './directory.ts'

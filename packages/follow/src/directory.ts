@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { defaultDirectory, peerDirectory } from '@ipfs-cluster/config'
 import type { Environment, PeerDirectory } from '@ipfs-cluster/config'
-import { CLUSTER_RECORD } from '@ipfs-cluster/daemon'
+import { CLUSTER_RECORD } from '@ipfs-cluster/daemon/cluster-record'
 
 const DIRECTORY_NAME = '.ipfs-cluster-follow'
 

@@ -33,7 +33,9 @@ export async function runFollow(argv: readonly string[], io: Io): Promise<number
     return runProgram({ ...program, before }, options, io)
   }
   const command = name === undefined ? [DEFAULT_COMMAND] : []
-  return runProgram(program, [...options, `--cluster=${cluster}`, '--', cluster, ...command, ...rest], io)
+  // `list` uses only the socket transport, so it does not wait for undici to load.
+  const chosen = name === 'list' ? { ...program, before: async () => {} } : program
+  return runProgram(chosen, [...options, `--cluster=${cluster}`, '--', cluster, ...command, ...rest], io)
 }
 
 async function listClusters(context: CommandContext<Globals>): Promise<number> {

@@ -1,9 +1,8 @@
 import { escapeControls } from '@ipfs-cluster/api'
-import type { CID } from 'multiformats/cid'
 
 /** A pin with its status on this peer. */
 export interface ListedPin {
-  readonly cid: CID
+  readonly cid: string
   readonly name: string
   /** A status as in `ipfs-cluster-ctl`, or `offline` if the peer is not running. */
   readonly status: string
@@ -16,5 +15,5 @@ const STATUS_WIDTH = 20
 /** Formats a line of the list as the Go release does. */
 export function formatListedPin({ cid, name, status, error }: ListedPin): string {
   const reason = error === '' ? '' : ` (${escapeControls(error)})`
-  return `${status.padEnd(STATUS_WIDTH)} ${cid.toString()} ${escapeControls(name)}${reason}`
+  return `${status.padEnd(STATUS_WIDTH)} ${cid} ${escapeControls(name)}${reason}`
 }

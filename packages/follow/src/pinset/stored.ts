@@ -1,5 +1,7 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
+import { listViews } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { PinState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { findDatastore, findReopened } from '@ipfs-cluster/daemon'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
@@ -7,6 +9,7 @@ import type { Startable } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from '../directory.ts'
 import { baseConfig } from '../settings.ts'
 import { readCopy } from '../template/load.ts'
+import type { ListedPin } from './listed-pin.ts'
 
 /** The datastore of a stopped peer. */
 export interface Store {
@@ -41,7 +44,23 @@ export async function hasStore(directory: FollowerDirectory): Promise<boolean> {
  *
  * @throws ClusterError `ERR_DATASTORE_LOCKED` while a peer uses it
  */
-export async function* storedPinset(location: string, peerId: string): AsyncGenerator<Pin, void, undefined> {
+export function storedPinset(location: string, peerId: string): AsyncGenerator<Pin, void, undefined> {
+  return readState(location, peerId, (state) => state.list())
+}
+
+/** Like {@link storedPinset}, in batches for the command `list`. */
+export async function* offlinePinset(location: string, peerId: string): AsyncGenerator<ListedPin[], void, undefined> {
+  for await (const views of readState(location, peerId, listViews)) {
+    const readable = views.filter(({ isDamaged }) => !isDamaged)
+    yield readable.map((view) => ({ cid: view.cid, name: view.decodeName(), status: 'offline', error: '' }))
+  }
+}
+
+async function* readState<T>(
+  location: string,
+  peerId: string,
+  read: (state: PinState) => AsyncIterable<T>
+): AsyncGenerator<T, void, undefined> {
   const datastore = levelDatastore({ location })
   const hooks = { onPut: () => {}, onDelete: () => {} }
   const consensus = crdt()({ peerId, datastore, hooks, logger: nullLogger })
@@ -49,7 +68,7 @@ export async function* storedPinset(location: string, peerId: string): AsyncGene
   try {
     // `afterStart` is not called, because it would resume a join and drop the resulting unpin operations.
     for (const component of components) await component.start?.()
-    yield* consensus.state.list()
+    yield* read(consensus.state)
   } finally {
     await stopAll(components)
   }
