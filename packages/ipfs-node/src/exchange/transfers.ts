@@ -99,13 +99,18 @@ export class Transfers implements Startable {
    *
    * @throws Error if there is no such transfer, or it breaks
    */
-  async send(receiver: string, id: string, car: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+  async send(
+    receiver: string,
+    id: string,
+    car: AsyncIterable<readonly Uint8Array[]>,
+    signal: AbortSignal
+  ): Promise<void> {
     const stream = this.#waiting.get(`${receiver}/${id}`)
     if (stream === undefined) throw new KuboError(`the node ${receiver} has not opened the transfer`)
     this.#waiting.delete(`${receiver}/${id}`)
     using _cancel = addAbortListener(signal, () => stream.abort(new Error('the transfer was canceled')))
     try {
-      for await (const bytes of car) await sendAndWait(stream, new Uint8ArrayList(bytes), MAX_UNSENT)
+      for await (const pieces of car) await sendAndWait(stream, new Uint8ArrayList(...pieces), MAX_UNSENT)
       await stream.close({ signal })
     } catch (err) {
       // A normal close would look like the end of a complete CAR.

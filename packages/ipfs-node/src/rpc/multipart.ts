@@ -25,23 +25,24 @@ export function boundaryOf(contentType: string | undefined): string | undefined 
   return boundary
 }
 
-/** A file that is being received. */
+/** Bytes, in lists of the pieces that have arrived together. */
+export type Batches = Part['body']
+
+/** A file that is being received. Read either `body` or `batches`. */
 export interface ReceivedFile extends Pick<Part, 'headers'> {
   readonly body: AsyncIterable<Uint8Array>
+  readonly batches: Batches
 }
 
 /** Parses the parts of a body as they arrive. @throws KuboError if the body is malformed */
-export async function* readParts(
-  source: AsyncIterable<Uint8Array>,
-  boundary: string
-): AsyncGenerator<ReceivedFile, void, undefined> {
+export async function* readParts(source: Batches, boundary: string): AsyncGenerator<ReceivedFile, void, undefined> {
   const failure = (message: string): KuboError => new KuboError(message, { rpcCode: 1 })
   for await (const { headers, body } of parseMultipart(source, boundary, { failure, headerLimit: PART_HEADER_LIMIT })) {
-    yield { headers, body: eachPiece(body) }
+    yield { headers, body: eachPiece(body), batches: body }
   }
 }
 
-async function* eachPiece(body: Part['body']): AsyncGenerator<Uint8Array, void, undefined> {
+async function* eachPiece(body: Batches): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const pieces of body) yield* pieces
 }
 

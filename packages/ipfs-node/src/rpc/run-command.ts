@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { unescape } from 'node:querystring'
 import { ClusterError } from '@ipfs-cluster/api'
+import { bodyBatches } from '@ipfs-cluster/runtime'
 import type { Account } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
 import { drainBody } from '../http/drain-body.ts'
@@ -9,6 +10,7 @@ import { BufferPool } from './buffer-pool.ts'
 import type { Command, RequestContext } from './context.ts'
 import { cidEncoder, GLOBAL_OPTIONS, isOffline, parseTimeout } from './context.ts'
 import { boundaryOf, readParts } from './multipart.ts'
+import type { Batches } from './multipart.ts'
 import { Options } from './options.ts'
 import { Reply } from './reply.ts'
 import { findRefusal, unsupported } from './unsupported.ts'
@@ -49,9 +51,7 @@ export async function runCommand<C extends RequestContext>(
   exchange: RpcExchange
 ): Promise<number> {
   const { request, response } = exchange
-  // The iterator must not destroy the request: a command that fails does not read the rest of the body, but its
-  // response needs the connection.
-  const body = request.iterator({ destroyOnReturn: false })
+  const body = bodyBatches(request)
   let discarded: Promise<void> | undefined
   const discard = async (): Promise<void> => (discarded ??= discardBody(request, body))
   const reply = new Reply(response, discard)
@@ -82,7 +82,7 @@ async function respond<C extends RequestContext>(
   commands: Commands<C>,
   extend: (context: RequestContext) => C,
   { request, response, signal, memory, allowsBodyArgs = false }: RpcExchange,
-  body: AsyncIterable<Uint8Array>,
+  body: Batches,
   reply: Reply
 ): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://localhost')
@@ -116,7 +116,7 @@ async function respond<C extends RequestContext>(
 async function readBodyArgs(
   { args, file }: Omit<Command, 'run'>,
   request: IncomingMessage,
-  body: AsyncIterable<Uint8Array>,
+  body: Batches,
   limit: number
 ): Promise<string[]> {
   const boundary = args === undefined || file !== undefined ? undefined : boundaryOf(request.headers['content-type'])
@@ -146,7 +146,7 @@ function checkOptions({ isBinary }: Omit<Command, 'run'>, options: Options): voi
 
 function makeContext(
   command: Omit<Command, 'run'>,
-  { request, body, memory }: Pick<RpcExchange, 'request' | 'memory'> & { body: AsyncIterable<Uint8Array> },
+  { request, body, memory }: Pick<RpcExchange, 'request' | 'memory'> & { body: Batches },
   query: URLSearchParams,
   reply: Reply,
   end: AbortSignal
@@ -173,9 +173,10 @@ function makeContext(
   }
 }
 
-async function discardBody(request: IncomingMessage, body: AsyncIterator<Uint8Array>): Promise<void> {
-  // The command may have left the iterator at any point. Until the iterator is ended, it receives all data.
-  body.return?.().catch(() => {})
+async function discardBody(request: IncomingMessage, body: AsyncGenerator<unknown, void>): Promise<void> {
+  // The command may have left the iterator at any point, so it can end later, and pauses the request when it does.
+  const resume = (): void => void request.resume()
+  body.return().then(resume, resume)
   await drainBody(request)
 }
 

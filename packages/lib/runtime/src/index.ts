@@ -4,6 +4,7 @@
  * Building blocks for the components of a peer: life cycle, logging, events, timers, cancellation and limits.
  */
 export * from './address-listener.ts'
+export * from './body-batches.ts'
 export * from './byte-queue.ts'
 export * from './bytes-builder.ts'
 export * from './concurrency/backlog.ts'

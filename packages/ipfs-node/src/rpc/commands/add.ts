@@ -91,7 +91,7 @@ async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, req
     memory: context.read.memory,
     target: {
       allocations: [],
-      put: (block) => (onlyHash ? undefined : writes.add(blocks.put(block.cid, block.data, lease))),
+      put: (block) => (onlyHash ? undefined : writes.add(blocks.put(block.cid, block.data, lease), block.data.length)),
       markRoot: () => {}
     }
   })

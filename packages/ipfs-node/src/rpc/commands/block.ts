@@ -46,7 +46,7 @@ export const blockPut: Command = {
       const cid = CID.create(prefix.version, prefix.codec, digest(bytes, prefix.hash, prefix.hashLength))
       // A pin with unreadable links would stop all garbage collection, so such a block is refused.
       if (pin) await decoding(cid, bytes, assertPinnable)
-      await writes.add(blocks.put(cid, bytes, lease).finally(release), async () => {
+      await writes.add(blocks.put(cid, bytes, lease).finally(release), bytes.buffer.byteLength, async () => {
         if (pin) await pins.record(cid, 'recursive', { lease })
         await reply.emit({ Key: encode(cid), Size: bytes.length })
       })

@@ -99,10 +99,10 @@ export const clusterReceive: Command = {
       signal
     } = context
     using lease = node.leases.acquire()
-    const body = await transfersOf(context).receive(canonicalId(sender), id, signal)
+    const batches = await transfersOf(context).receive(canonicalId(sender), id, signal)
     await reply.emit({ ID: node.identity.peerId })
     using _heartbeats = sendHeartbeats(reply)
-    const { count, bytes } = await importCars(context, [{ body }], lease)
+    const { count, bytes } = await importCars(context, [{ batches }], lease)
     await node.blocks.store.flush(lease.since)
     await reply.emit({ Stats: { BlockCount: count, BlockBytesCount: bytes } })
     if (!signal.aborted) await once(signal, 'abort')
@@ -119,8 +119,8 @@ export const clusterSend: Command = {
       files,
       signal
     } = context
-    async function* car(): AsyncGenerator<Uint8Array, void, undefined> {
-      for await (const { body } of files()) yield* body
+    async function* car(): AsyncGenerator<readonly Uint8Array[], void, undefined> {
+      for await (const { batches } of files()) yield* batches
     }
     await transfersOf(context).send(canonicalId(receiver), id, car(), signal)
   }

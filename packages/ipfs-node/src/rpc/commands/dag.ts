@@ -26,7 +26,6 @@ import { reportProgress } from '../progress.ts'
 import { FAST_PROVIDE } from '../unsupported.ts'
 import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
-import type { ReceivedFile } from '../multipart.ts'
 
 /**
  * Block size in bytes above which blocks are decoded one at a time. A value can take 80 times the memory of its block.
@@ -193,10 +192,14 @@ export const dagStat: Command<ReadContext> = {
   }
 }
 
+interface CarFile {
+  readonly batches: Parameters<typeof readCar>[0]
+}
+
 /** Verifies and stores the blocks of CARs. They are durable after the next flush. */
 export async function importCars(
   { node, options, signal }: RpcContext,
-  files: AsyncIterable<Pick<ReceivedFile, 'body'>> | Iterable<Pick<ReceivedFile, 'body'>>,
+  files: AsyncIterable<CarFile> | Iterable<CarFile>,
   lease: BlockLease
 ): Promise<{ roots: CID[]; count: number; bytes: number }> {
   const roots = new Map<string, CID>()
@@ -204,15 +207,15 @@ export async function importCars(
   const writes = new WriteWindow()
   let count = 0
   let bytes = 0
-  for await (const { body } of files) {
-    const car = await readCar(body)
+  for await (const { batches } of files) {
+    const car = await readCar(batches)
     for (const root of car.roots) roots.set(root.toString(), root)
     for await (const block of car.blocks) {
       signal.throwIfAborted()
       try {
         if (block.data.length > limit) throw blockTooLarge(limit)
         assertMatches(block.cid, block.data)
-        await writes.add(node.blocks.put(block.cid, block.data, lease))
+        await writes.add(node.blocks.put(block.cid, block.data, lease), block.data.length)
       } catch (err) {
         throw new KuboError(`import failed at block "${block.cid.toString()}": ${messageOf(err)}`, { cause: err })
       }

@@ -10,7 +10,7 @@ import { selectBlocks } from './select.ts'
 import { walkDepthFirst } from './walk.ts'
 
 /** Reads a CAR without verifying its blocks. @throws KuboError with Kubo's message if it is malformed */
-export async function readCar(source: AsyncIterable<Uint8Array>): Promise<Car> {
+export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8Array[]>): Promise<Car> {
   const { roots, blocks } = await parseCar(source).catch((err: unknown) => {
     throw new KuboError(`import failed: ${messageOf(err)}`, { cause: err })
   })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
-import { bodyBatches } from '../../../src/rest/add/body-batches.ts'
+import { bodyBatches } from '../src/body-batches.ts'
 
 const PIECE = Buffer.alloc(64 * 1024)
 
