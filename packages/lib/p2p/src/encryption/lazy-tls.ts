@@ -1,4 +1,4 @@
-import type { ConnectionEncrypter } from '@libp2p/interface'
+import type { ConnectionEncrypter, SecuredConnection } from '@libp2p/interface'
 import type { TLSComponents } from '@libp2p/tls'
 
 /** Protocol ID of TLS. */
@@ -15,8 +15,20 @@ export function lazyTls(): (components: TLSComponents) => ConnectionEncrypter {
       (loading ??= import('@libp2p/tls').then(({ tls }) => tls()(components)))
     return {
       protocol: PROTOCOL,
-      secureInbound: async (connection, options) => (await load()).secureInbound(connection, options),
-      secureOutbound: async (connection, options) => (await load()).secureOutbound(connection, options)
+      secureInbound: async (connection, options) => joinWrites(await (await load()).secureInbound(connection, options)),
+      secureOutbound: async (connection, options) =>
+        joinWrites(await (await load()).secureOutbound(connection, options))
     }
   }
+}
+
+/**
+ * Joins the buffers of each write, such as the header and the data of a frame. The library encrypts and sends them one
+ * by one, which costs a system call and a turn of the event loop for each.
+ */
+function joinWrites<T extends SecuredConnection>(secured: T): T {
+  const { connection } = secured
+  const send = connection.send.bind(connection)
+  connection.send = (data) => send(data.subarray())
+  return secured
 }
