@@ -10,7 +10,10 @@ const GROWTH = 50
 /** Percent by which the heap may grow while content flows quickly. */
 const GROWTH_WHILE_RECEIVING = 200
 
-/** Bytes of received content between two collections of young objects. */
+/**
+ * Bytes of content between two collections of young objects. It must exceed the bytes in flight: a buffer that survives
+ * two collections is freed only with the whole heap.
+ */
 const COLLECT_INTERVAL = 8 * 1024 * 1024
 
 /** Bytes of input from other peers between two such collections. Decryption and framing copy it about four times. */
@@ -63,10 +66,7 @@ export class HeapGrowth {
   ): AsyncGenerator<T, void, undefined> {
     for await (const pieces of source) {
       const list: readonly Uint8Array[] = pieces instanceof Uint8Array ? [pieces] : pieces
-      const bytes = list.reduce((sum, { length }) => sum + length, 0)
-      this.#received += bytes
-      if (this.#received >= COLLECT_INTERVAL) this.#collect()
-      this.#onContent(bytes)
+      this.#onContent(list.reduce((sum, { length }) => sum + length, 0))
       yield pieces
     }
   }
@@ -82,11 +82,12 @@ export class HeapGrowth {
 
   /** Like {@link onInput}, for the bytes of blocks, which count as content. */
   onBlocks(bytes: number): void {
-    this.onInput(bytes)
-    this.#onContent(bytes)
+    if (this.#isLimited) this.#onContent(bytes)
   }
 
   #onContent(bytes: number): void {
+    this.#received += bytes
+    if (this.#received >= COLLECT_INTERVAL) this.#collect()
     this.#flowed += bytes
     if (!this.#isLimited || this.#flowed < FLOW_BYTES) return
     this.#flowed = 0

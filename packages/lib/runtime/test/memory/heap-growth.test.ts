@@ -51,6 +51,15 @@ describe('HeapGrowth', () => {
     expect(limits).toEqual([50, 200, 50])
   })
 
+  it('collects less often for blocks, which wait for the disk, than for other input', () => {
+    const { growth, collections } = watched()
+    growth.limit()
+    for (let i = 0; i < 16; i++) growth.onBlocks(MIB)
+    expect(collections()).toBe(2)
+    for (let i = 0; i < 16; i++) growth.onInput(MIB)
+    expect(collections()).toBe(2 + 8)
+  })
+
   it('stays limited during requests that carry little content', async () => {
     const { growth, limits } = watched()
     growth.limit()
