@@ -18,6 +18,16 @@ async function diskSize(directory: string): Promise<number> {
 }
 
 describe('BlockStore', () => {
+  it('keeps no view of the buffer of a block once it is written', async () => {
+    const { store } = await openStore(await temporaryDirectory())
+    const { key, bytes } = block(1)
+    const section = Buffer.concat([key, bytes])
+    await store.put(section.subarray(0, key.length), section.subarray(key.length))
+    section.fill(0)
+    await store.flush()
+    expect(await store.size(key)).toBe(bytes.length)
+  })
+
   it('indexes a block only after its segment is synced, and syncs the index', async () => {
     const directory = await temporaryDirectory()
     const { store } = await openStore(directory)
