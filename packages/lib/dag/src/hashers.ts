@@ -2,6 +2,7 @@ import { createHash, hash } from 'node:crypto'
 import { blake2b, blake2s } from '@noble/hashes/blake2.js'
 import { blake3 } from '@noble/hashes/blake3.js'
 import { keccak_224, keccak_256, keccak_384, keccak_512 } from '@noble/hashes/sha3.js'
+import type { IHasher } from 'hash-wasm'
 import { HASH_CODES, IDENTITY } from './multicodec.ts'
 
 /** A hash function for CIDs. Synchronous, since hashing a block takes less time than creating a promise. */
@@ -34,13 +35,25 @@ const NODE_ALGORITHMS: Readonly<Record<string, { algorithm: string; outputLength
   md5: { algorithm: 'md5' }
 }
 
+/** Bytes that a function hashes in JavaScript before it loads WebAssembly, which costs about as much time. */
+const WASM_THRESHOLD = 256 << 10
+
+const blake3Of32 = preferWasm(
+  (data) => blake3(data),
+  async () => (await import('./wasm-hashers.ts')).createBLAKE3(256)
+)
+
 /** Hash functions that Node does not provide. */
 const DIGESTS: Readonly<Record<string, Digest>> = {
   'keccak-224': (data) => keccak_224(data),
   'keccak-256': (data) => keccak_256(data),
   'keccak-384': (data) => keccak_384(data),
   'keccak-512': (data) => keccak_512(data),
-  blake3: (data, length = 0) => blake3(data, { dkLen: Math.min(Math.max(length, 32), 128) }),
+  'blake2b-256': preferWasm(
+    (data) => blake2b(data, { dkLen: 32 }),
+    async () => (await import('./wasm-hashers.ts')).createBLAKE2b(256)
+  ),
+  blake3: (data, length = 0) => (length <= 32 ? blake3Of32(data) : blake3(data, { dkLen: Math.min(length, 128) })),
   'dbl-sha2-256': (data) => sha256(sha256(data))
 }
 
@@ -69,11 +82,32 @@ function nodeHasher({ algorithm, ...options }: { algorithm: string; outputLength
   }
 }
 
+/**
+ * Hashes in WebAssembly, which is three to eight times as fast as JavaScript. It loads only asynchronously, so `digest`
+ * is used until then, and for good in a process that cannot reserve its memory.
+ */
+function preferWasm(digest: Digest, load: () => Promise<IHasher>): Digest {
+  let wasm: IHasher | undefined
+  let loading: Promise<unknown> | undefined
+  let hashed = 0
+  return (data) => {
+    if (wasm !== undefined) return wasm.init().update(data).digest('binary')
+    hashed += data.length
+    if (hashed >= WASM_THRESHOLD) {
+      loading ??= load().then(
+        (loaded) => (wasm = loaded),
+        () => {}
+      )
+    }
+    return digest(data)
+  }
+}
+
 function sha256(data: Uint8Array): Uint8Array {
   return hash('sha256', data, 'buffer')
 }
 
-/** BLAKE2 with any digest length, e.g. `blake2b-256`. */
+/** BLAKE2 with any digest length, e.g. `blake2b-160`. */
 function blake2(name: string): Digest | undefined {
   const [, kind, bits] = /^blake2([bs])-(\d+)$/.exec(name) ?? []
   if (kind === undefined) return undefined

@@ -1,5 +1,8 @@
+import { setImmediate } from 'node:timers/promises'
 import { file, noise, runAdd } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
+import { blake2b } from '@noble/hashes/blake2.js'
+import { blake3 } from '@noble/hashes/blake3.js'
 import { hasherOf } from '../src/hashers.ts'
 import { cidToText } from '@ipfs-cluster/api'
 
@@ -39,5 +42,26 @@ describe('hash functions', () => {
     expect(sink.blocks).toHaveLength(7)
     for (const { cid } of sink.blocks) expect(cid.multihash.code).toBe(0xb220)
     expect(cidToText(outputs.at(-1)!.cid!)).toMatch(/^bafykbzac/)
+  })
+})
+
+describe.each([
+  ['blake2b-256', (data: Uint8Array) => blake2b(data, { dkLen: 32 })],
+  ['blake3', (data: Uint8Array) => blake3(data)]
+])('%s', (name, reference) => {
+  it('returns the same digests before and after it has loaded WebAssembly', async () => {
+    const hasher = hasherOf(name)!
+    const content = noise(300_000)
+    const inputs = [content.length, 0, 1, 128, 1024, 1025, 16_384, 16_385].map((size) => content.subarray(0, size))
+    const digests = (digest: (data: Uint8Array) => Uint8Array): string[] =>
+      inputs.map((data) => digest(data)).map((bytes) => Buffer.from(bytes).toString('hex'))
+    const expected = digests(reference)
+    expect(digests((data) => hasher.digest(data))).toEqual(expected)
+    // The library creates its instances in turn, so that of the hasher is ready before these.
+    const { createBLAKE2b, createBLAKE3 } = await import('../src/wasm-hashers.ts')
+    await createBLAKE2b(256)
+    await createBLAKE3(256)
+    await setImmediate()
+    expect(digests((data) => hasher.digest(data))).toEqual(expected)
   })
 })
