@@ -33,18 +33,23 @@ export class ByteQueue {
     else this.#coalesce(chunk)
   }
 
-  /** Prepends bytes. */
-  putBack(chunk: Uint8Array): void {
-    if (chunk.length === 0) return
-    this.#chunks.unshift(chunk)
-    this.#length += chunk.length
-  }
-
   /** Removes and returns the first chunk; undefined if the queue is empty. */
   shift(): Uint8Array | undefined {
     const chunk = this.#chunks.shift()
     this.#length -= chunk?.length ?? 0
     return chunk
+  }
+
+  /** Returns the next bytes, or all if there are fewer. */
+  peek(size: number): Uint8Array[] {
+    const next: Uint8Array[] = []
+    let left = size
+    for (const chunk of this.#chunks) {
+      if (left <= 0) break
+      next.push(chunk.length > left ? chunk.subarray(0, left) : chunk)
+      left -= chunk.length
+    }
+    return next
   }
 
   /** Removes and returns the next bytes, or all if there are fewer. */
@@ -53,11 +58,16 @@ export class ByteQueue {
     for (let left = size; left > 0;) {
       const chunk = this.shift()
       if (chunk === undefined) break
-      if (chunk.length > left) this.putBack(chunk.subarray(left))
+      if (chunk.length > left) this.#putBack(chunk.subarray(left))
       taken.push(chunk.subarray(0, left))
       left -= chunk.length
     }
     return taken
+  }
+
+  #putBack(chunk: Uint8Array): void {
+    this.#chunks.unshift(chunk)
+    this.#length += chunk.length
   }
 
   #coalesce(chunk: Uint8Array): void {

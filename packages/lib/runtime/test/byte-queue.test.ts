@@ -4,13 +4,10 @@ import * as fc from 'fast-check'
 import { ByteQueue } from '../src/byte-queue.ts'
 import { joined } from '../../dag/src/pieces.ts'
 
-type Step = { do: 'push' | 'take'; bytes: number } | { do: 'putBack' }
+type Step = { do: 'push' | 'take' | 'peek'; bytes: number }
 
 const bytes = fc.oneof(fc.nat(20), fc.integer({ min: 1000, max: 1050 }), fc.nat(40_000))
-const step: fc.Arbitrary<Step> = fc.oneof(
-  fc.record({ do: fc.constantFrom('push' as const, 'take' as const), bytes }),
-  fc.constant({ do: 'putBack' as const })
-)
+const step: fc.Arbitrary<Step> = fc.record({ do: fc.constantFrom('push', 'take', 'peek'), bytes })
 
 describe('the chunks of a ByteQueue', () => {
   it('return all bytes in order, and do not overwrite them later', async () => {
@@ -31,10 +28,7 @@ describe('the chunks of a ByteQueue', () => {
             expect(taken.at(-1)!.expected.equals(actual)).toBe(true)
             expected = expected.subarray(one.bytes)
           } else {
-            const last = taken.pop()
-            if (last === undefined) continue
-            pieces.putBack(last.actual)
-            expected = Buffer.concat([last.expected, expected])
+            expect(expected.subarray(0, one.bytes).equals(joined(pieces.peek(one.bytes)))).toBe(true)
           }
           expect(pieces.length).toBe(expected.length)
         }

@@ -1,11 +1,10 @@
 import { ByteQueue } from '@ipfs-cluster/runtime'
 import { MIN_PART_BYTES } from '../defaults.ts'
-import { lengthOf } from '../block.ts'
 import { joined } from '../pieces.ts'
 import type { Chunker } from './chunker.ts'
 
 /**
- * Splits content that arrives in pieces of any size into chunks. Copies only if the chunker needs contiguous bytes, and
+ * Splits content that arrives in pieces of any size into chunks. Copies only small pieces, and
  * buffers one chunk and one piece at most.
  *
  * @example
@@ -31,14 +30,11 @@ export class ChunkBuffer {
    * @param isEnd - true if no more content follows
    */
   next(isEnd: boolean = false): Uint8Array[] | undefined {
-    const { maxSize, isFixed } = this.#chunker
+    const { maxSize } = this.#chunker
     const { length } = this.#pieces
     if (length === 0 || (!isEnd && length < maxSize)) return undefined
-    const pieces = this.#pieces.take(maxSize)
-    if (isFixed) return pieces.length * MIN_PART_BYTES > lengthOf(pieces) ? [joined(pieces)] : pieces
-    const head = joined(pieces)
-    const size = this.#chunker.cut(head)
-    this.#pieces.putBack(head.subarray(size))
-    return [head.subarray(0, size)]
+    const size = this.#chunker.cut(this.#pieces.peek(maxSize))
+    const pieces = this.#pieces.take(size)
+    return pieces.length * MIN_PART_BYTES > size ? [joined(pieces)] : pieces
   }
 }

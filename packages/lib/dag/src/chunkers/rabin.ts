@@ -1,4 +1,5 @@
 import type { Chunker } from './chunker.ts'
+import { rollingChunker } from './rolling.ts'
 
 /** Irreducible polynomial of degree 53, the same in all IPFS implementations. */
 const POLYNOMIAL = 17437180132763653n
@@ -16,10 +17,10 @@ export const RABIN_WINDOW = 16
  */
 export function rabinChunker(min: number, average: number, max: number): Chunker {
   const mask = 2 ** Math.floor(Math.log2(average)) - 1
-  return { maxSize: max, isFixed: false, cut: (bytes) => cut(bytes, min, mask) }
+  return rollingChunker({ minSize: min, maxSize: max, window: RABIN_WINDOW, find: (bytes) => find(bytes, mask) })
 }
 
-function cut(bytes: Uint8Array, min: number, mask: number): number {
+function find(bytes: Uint8Array, mask: number): number | undefined {
   const { mod, out } = (tables ??= makeTables())
   const window = new Uint8Array(RABIN_WINDOW)
   // The 53-bit fingerprint is stored in two halves. It starts as the fingerprint of a single byte 1.
@@ -27,7 +28,7 @@ function cut(bytes: Uint8Array, min: number, mask: number): number {
   let high = 0
   let low = 1
   let place = 1
-  for (let i = min - RABIN_WINDOW; i < bytes.length; i++) {
+  for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] as number
     const leaving = 2 * (window[place] as number)
     window[place] = byte
@@ -37,9 +38,9 @@ function cut(bytes: Uint8Array, min: number, mask: number): number {
     const index = 2 * (high >>> (DEGREE - 8 - 32))
     high = ((high << 8) | (low >>> 24)) ^ (mod[index + 1] as number)
     low = ((low << 8) | byte) ^ (mod[index] as number)
-    if ((low & mask) === 0 && i + 1 >= min) return i + 1
+    if ((low & mask) === 0 && i + 1 >= RABIN_WINDOW) return i + 1
   }
-  return bytes.length
+  return undefined
 }
 
 /** Each entry is a polynomial in two halves, the low one first. */

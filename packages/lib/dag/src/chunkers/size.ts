@@ -1,6 +1,7 @@
+import { lengthOf } from '../block.ts'
 import type { Chunker } from './chunker.ts'
 
 /** Chunks of equal size. */
 export function sizeChunker(size: number): Chunker {
-  return { maxSize: size, isFixed: true, cut: (bytes) => Math.min(size, bytes.length) }
+  return { maxSize: size, cut: lengthOf }
 }
