@@ -7,6 +7,10 @@ import { run } from '../run.ts'
 
 const FIRST = { name: 'a', cid: 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm', size: 3 }
 const LAST = { name: '', cid: 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd', size: 9 }
+const HOLDERS = [
+  '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt',
+  '12D3KooWAk2z2zZL2UeA69uzy7WHGC9JFJ4LHuJy27BhWwGppLXw'
+]
 
 let directory = ''
 let file = ''
@@ -59,6 +63,21 @@ describe('add', () => {
     expect(await hintOf('--size-hint=5GB')).toBe('5000000000')
     expect(await hintOf('--size-hint=0', '-r', directory)).toBeUndefined()
     expect(await add([`--size-hint=${2n ** 63n}`])).toMatchObject({ status: 1, requests: '' })
+  })
+
+  it.each([
+    ['one holder if none has any of the sample', [0, 1, 2, 3, 4], 1],
+    ['all holders if one has a part of the sample', [1, 2, 3, 4], 2]
+  ])('asks %s', async (_, missing, expected) => {
+    const path = join(directory, 'four-blocks')
+    await using _removal = { [Symbol.asyncDispose]: () => rm(path) }
+    await writeFile(path, Buffer.concat([1, 2, 3, 4].map((byte) => Buffer.alloc(256 << 10, byte))))
+    await using peer = await cannedPeer((request) =>
+      request.startsWith('POST /add/missing') ? { document: { missing, holders: HOLDERS } } : { stream: [LAST] }
+    )
+    await run(['--host', peer.host, 'add', '--raw-leaves', path])
+    const query = peer.requests.findLast((request) => request.startsWith('POST /add/missing'))
+    expect(HOLDERS.filter((holder) => query?.includes(holder))).toEqual(HOLDERS.slice(0, expected))
   })
 
   it('prints the results before a failure, and does not wait', async () => {

@@ -35,14 +35,22 @@ export interface Refusal {
   readonly error?: Error | undefined
 }
 
+interface Plan extends MissingBlocks {
+  /**
+   * The number of holders that each query asks. If none stores any block of the sample, the content is probably new, and
+   * each holder would have to look up every block, so only one is asked.
+   */
+  readonly width: number
+}
+
 export class IncrementalUpload {
   readonly #client: ClusterClient
   readonly #source: IncrementalSource
   readonly #params: AddParams
   readonly #profile: ImportProfile
-  readonly #plan: MissingBlocks
+  readonly #plan: Plan
 
-  private constructor(client: ClusterClient, source: IncrementalSource, params: AddParams, plan: MissingBlocks) {
+  private constructor(client: ClusterClient, source: IncrementalSource, params: AddParams, plan: Plan) {
     this.#client = client
     this.#source = source
     this.#params = params
@@ -65,7 +73,8 @@ export class IncrementalUpload {
         return { reason: isVersion ? 'none of the allocated peers can list its blocks' : undefined }
       const missingFraction = sample.length === 0 ? 1 : plan.missing.length / sample.length
       const sizeHint = Math.ceil((params.sizeHint ?? 0) * missingFraction)
-      return new IncrementalUpload(client, source, { ...params, sizeHint, holders: plan.holders }, plan)
+      const width = sample.length > 0 && missingFraction === 1 ? 1 : Infinity
+      return new IncrementalUpload(client, source, { ...params, sizeHint, holders: plan.holders }, { ...plan, width })
     } catch (error) {
       if (error instanceof TransportError) throw error
       // These codes mean that the peer runs the Go release, or that the token cannot read content. Without an alias,
@@ -178,13 +187,15 @@ export class IncrementalUpload {
   ): BlockQuery {
     let holders = initial
     const ask = async (cids: Parameters<BlockQuery>[0], recursive?: boolean): Promise<MissingBlocks | undefined> => {
+      const { width } = this.#plan
+      const [asked, spare] = [holders.slice(0, width), holders.slice(width)]
       const reply = await this.#client.missingBlocks(
         cids,
-        { holders, alias: this.#params.alias },
+        { holders: asked, alias: this.#params.alias },
         { recursive, signal }
       )
       // Only the holders that responded are queried again, because a holder that hangs would delay each batch.
-      holders = reply.holders
+      holders = [...reply.holders, ...spare]
       if (holders.length === 0) throw new Error('no holder has responded')
       return reply
     }
