@@ -1,8 +1,8 @@
-import { createReadStream, lstatSync } from 'node:fs'
+import { lstatSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { lstat, realpath } from 'node:fs/promises'
 import { basename, join, normalize } from 'node:path'
-import { explainSystemError } from '@ipfs-cluster/api'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
 import { isRacy, stampOf } from '../cache/stamp.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
@@ -307,12 +307,12 @@ class Walk {
   }
 
   async *#chunksOf(below: string): AsyncGenerator<Uint8Array, void, void> {
-    // The stream owns the descriptor, because only it can wait for its last read.
-    const { descriptor } = this.#tree.open(below)
-    try {
-      yield* createReadStream('', { fd: descriptor, highWaterMark: CHUNK_SIZE })
-    } catch (error) {
-      throw explainSystemError(error, 'open', this.#tree.pathOf(below))
+    using file = this.#tree.open(below)
+    for (let position = 0; ; position += CHUNK_SIZE) {
+      const chunk = file.read(Buffer.allocUnsafe(CHUNK_SIZE), position)
+      if (chunk.length > 0) yield chunk
+      if (chunk.length < CHUNK_SIZE) return
+      await yieldIfDue()
     }
   }
 }

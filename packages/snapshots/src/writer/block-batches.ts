@@ -16,7 +16,7 @@ const BATCH_BYTES = 4 << 20
 const KEEP_ALIVE = 10_000
 
 /** Bytes of large blocks between two garbage collections. */
-const COLLECT_INTERVAL = 2 * BATCH_BYTES
+const COLLECT_INTERVAL = 32 << 20
 
 /** Blocks below this size in bytes do not count as garbage, so that trees of small files cause no extra collections. */
 const LARGE_BLOCK = 128 << 10
