@@ -11,6 +11,7 @@ import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { SlowSink } from '../../lib/cli-kit/test-suites/slow-sink.ts'
 import { API_TIMEOUT } from '../src/api.ts'
 import type { FollowerDirectory } from '../src/directory.ts'
@@ -33,12 +34,12 @@ function storeOf({ path }: FollowerDirectory): string {
   return join(path, 'leveldb')
 }
 
-async function pinAll(directory: FollowerDirectory): Promise<void> {
+async function pinAll(directory: FollowerDirectory, cids = CIDS.map((text): CID => CID.parse(text))): Promise<void> {
   const datastore = levelDatastore({ location: storeOf(directory) })
   const hooks = { onPut: () => {}, onDelete: () => {} }
   const consensus = crdt()({ peerId: '', datastore, hooks, logger: nullLogger })
   await startAll([datastore, consensus])
-  for (const cid of CIDS) await consensus.logPin(emptyPin(CID.parse(cid)))
+  await Promise.all(cids.map((cid) => consensus.logPin(emptyPin(cid))))
   await stopAll([datastore, consensus])
 }
 
@@ -55,17 +56,21 @@ async function holderOf(directory: FollowerDirectory): Promise<AsyncDisposable &
 
 it('a list applies backpressure', async () => {
   await using place = await initialized()
-  await pinAll(place.directory)
+  const cids = Array.from({ length: 3000 }, (_, n) => CID.createV1(0x55, identity.digest(Buffer.from(`${n}`))))
+  await pinAll(place.directory, cids)
   const stdout = new SlowSink()
   const stdin = Object.assign(new PassThrough().end(), { isTTY: false })
   const listed = runFollow(['-c', place.root, 'friends', 'list'], { env: {}, stdin, stdout, stderr: new SlowSink() })
-  for (let line = 1; line <= CIDS.length; line++) {
+  let shown = 0
+  for (let batch = 1; shown < cids.length; batch++) {
     await stdout.isWaitedFor()
-    expect(stdout.pieces).toHaveLength(line)
+    expect(stdout.pieces).toHaveLength(batch)
+    shown = stdout.pieces.join('').split('\n').length - 1
     stdout.emit('drain')
   }
   expect(await listed).toBe(0)
-  expect(stdout.pieces.join('')).toContain(CIDS[0])
+  expect(stdout.pieces.length).toBeGreaterThan(1)
+  expect(stdout.pieces.join('')).toContain(String(cids[0]))
 })
 
 it.each([false, true])('a list warns if a stopped follower had not synced: synced %j', async (isSynced) => {
