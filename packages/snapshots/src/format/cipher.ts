@@ -75,7 +75,7 @@ export function decrypt(
 }
 
 /** Like {@link decrypt}, for many age files in memory. It parses the keys only once. */
-export function bytesDecrypter(keyFile: KeyFile): (ciphertext: Buffer) => Promise<Uint8Array> {
+export function bytesDecrypter(keyFile: KeyFile): (ciphertext: Uint8Array | Uint8Array[]) => Promise<Uint8Array> {
   const decrypter = decrypterOf(keyFile)
   return async (ciphertext) => Buffer.concat(await Array.fromAsync(decryptFile(readContent(ciphertext), decrypter)))
 }

@@ -44,12 +44,14 @@ export function compress(content: Uint8Array): Buffer {
 
 /**
  * @param limit - bytes at which decoding stops
+ * @param expected - the usual size of the result, which then needs no copy
  * @throws SnapshotError if the data is not valid, or expands beyond the limit
  */
-export function decompress(data: Uint8Array, limit: number): Buffer {
+export function decompress(data: Uint8Array, limit: number, expected?: number): Buffer {
   const params = { [constants.ZSTD_d_windowLogMax]: MAX_WINDOW_LOG }
+  const chunkSize = expected === undefined ? chunkSizeFor(limit) : expected + constants.Z_MIN_CHUNK
   try {
-    return zstdDecompressSync(data, { maxOutputLength: limit, chunkSize: chunkSizeFor(limit), params })
+    return zstdDecompressSync(data, { maxOutputLength: limit, chunkSize, params })
   } catch (error) {
     const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
     throw malformed(isTooLarge ? `an object expands beyond ${limit} bytes` : 'an object is not valid Zstandard data')

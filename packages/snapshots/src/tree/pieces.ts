@@ -53,7 +53,7 @@ interface Failed<T> {
   readonly error: unknown
 }
 
-type Downloaded<T> = (Located<T> & { readonly ciphertext: Buffer }) | Failed<T>
+type Downloaded<T> = (Located<T> & { readonly ciphertext: Uint8Array[] }) | Failed<T>
 
 /** A piece whose download has begun. The result is undefined if the piece was no longer needed. */
 interface Started<T> {
@@ -108,9 +108,9 @@ export class PieceReader {
   async #decode<T>(downloaded: Downloaded<T>, isAuthentic = false): Promise<Received<T>> {
     if ('error' in downloaded) return downloaded
     const { purpose, piece, ciphertext } = downloaded
-    this.#countGarbage(piece.size + ciphertext.length)
+    this.#countGarbage(ciphertext.reduce((sum, { length }) => sum + length, piece.size))
     try {
-      const bytes = decompress(await this.#decrypt(ciphertext), piece.size)
+      const bytes = decompress(await this.#decrypt(ciphertext), piece.size, piece.size)
       const isVouched = isAuthentic && this.#hasOneKey
       const isRight = bytes.length === piece.size && (isVouched || hash('sha256', bytes) === piece.sha256)
       if (isRight) return { purpose, bytes }
@@ -137,6 +137,10 @@ export async function readAgeObject(download: Download, place: Place, limit: num
 
 /** Reads an age file into memory. @param limit - the maximum size of its content in bytes */
 export async function readObject(ciphertext: AsyncIterable<Uint8Array>, limit: number): Promise<Buffer> {
+  return Buffer.concat(await readChunks(ciphertext, limit))
+}
+
+async function readChunks(ciphertext: AsyncIterable<Uint8Array>, limit: number): Promise<Uint8Array[]> {
   // Compression, padding and authentication tags together add less than a quarter.
   const maxSize = MAX_HEADER_SIZE + 1.25 * limit
   const chunks: Uint8Array[] = []
@@ -146,7 +150,7 @@ export async function readObject(ciphertext: AsyncIterable<Uint8Array>, limit: n
     if (size > maxSize) throw malformed('an object is too large')
     chunks.push(chunk)
   }
-  return Buffer.concat(chunks)
+  return chunks
 }
 
 /**
@@ -223,7 +227,7 @@ function downloadOne<T>(download: Download, located: Located<T>): Promise<Downlo
 /** @throws a fatal error, which affects more than this piece */
 async function receive<T>({ purpose, piece }: Located<T>, file: AsyncIterable<Uint8Array>): Promise<Downloaded<T>> {
   try {
-    return { purpose, piece, ciphertext: await readObject(file, piece.size) }
+    return { purpose, piece, ciphertext: await readChunks(file, piece.size) }
   } catch (error) {
     if (isFatal(error)) throw error
     return { purpose, error }
