@@ -123,7 +123,7 @@ export interface LocalOptions extends AbortOptions {
   readonly local?: boolean
 }
 
-/** Options of listings of the whole pinset. */
+/** Options of long listings. */
 export interface ListingOptions extends AbortOptions {
   /**
    * Decodes the CID of each item on first use, which halves the time of a listing that only prints it. Compare such a
@@ -442,8 +442,9 @@ export class ClusterClient {
   }
 
   /** Like {@link contentList}, with the type, size, mode and time of each entry. The peer reads one block per entry. */
-  contentDetails(path: string, options: AbortOptions = {}): AsyncIterable<FileInfo> {
-    return this.#requester.stream('GET', `/content/${escapePath(path)}?format=details`, FileInfo, options)
+  contentDetails(path: string, options: ListingOptions = {}): AsyncIterable<FileInfo> {
+    const type = options.lazyCids ? withLazyCid(FileInfo) : FileInfo
+    return this.#requester.stream('GET', `/content/${escapePath(path)}?format=details`, type, options)
   }
 
   /** Lists a directory. */

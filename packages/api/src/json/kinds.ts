@@ -37,8 +37,15 @@ function cidCodec(parse: (text: string) => CID): JsonCodec<CID> {
 export const cid = cidCodec(parseCid)
 
 /** Derives a type that reads its member `cid` with {@link parseCidLazily}. */
-export function withLazyCid<F extends JsonFields & { cid: JsonField<CID> }>(type: JsonStruct<F>): JsonStruct<F> {
-  return struct(type.schemaName, { ...type.fields, cid: { ...type.fields.cid, codec: cidCodec(parseCidLazily) } })
+export function withLazyCid<F extends JsonFields & { cid: JsonField<CID> | JsonField<CID | undefined> }>(
+  type: JsonStruct<F>
+): JsonStruct<F> {
+  const lazy = cidCodec(parseCidLazily)
+  const codec = {
+    ...type.fields.cid.codec,
+    fromJSON: (value: NonNullable<unknown>, path: string) => lazy.fromJSON(value, path)
+  }
+  return struct<F>(type.schemaName, { ...type.fields, cid: { ...type.fields.cid, codec } })
 }
 
 export const time: JsonCodec<Time> = {

@@ -42,7 +42,7 @@ To list pins, use "pin ls".
     return this.ask(async (client, output, hosts) => {
       const location = await locate(client, this.context, path, flags)
       const tree = await openSnapshot(client, { ...sessionOf(this.context, hosts), ...location })
-      await output.printEach(filePrinter, tree.list(location.path))
+      await output.printEach(filePrinter, tree.list(location.path, { lazyCids: true }))
     })
   }
 }

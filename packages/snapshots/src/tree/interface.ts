@@ -1,4 +1,5 @@
 import type { FileInfo } from '@ipfs-cluster/api'
+import type { ListingOptions } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
@@ -92,7 +93,7 @@ export interface Tree {
    */
   find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined>
   /** Describes the entries of a directory, or else the entry itself. */
-  list(steps: readonly string[]): AsyncIterable<FileInfo>
+  list(steps: readonly string[], options?: Pick<ListingOptions, 'lazyCids'>): AsyncIterable<FileInfo>
   /** @param options - with `archive`, an entry that is taken out of a private root keeps its mode */
   select(steps: readonly string[], options: { archive: boolean }): Promise<Selection>
   /**

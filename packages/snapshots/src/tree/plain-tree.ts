@@ -1,6 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
-import type { ClusterClient } from '@ipfs-cluster/client'
+import { batchesOf, flatten } from '@ipfs-cluster/client'
+import type { ClusterClient, ListingOptions } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { incomparable } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
@@ -51,10 +52,17 @@ export class PlainTree implements Tree {
   }
 
   /** The peer describes the entries, which takes one request for a directory of any size. */
-  async *list(steps: readonly string[]): AsyncGenerator<FileInfo, void, void> {
+  list(steps: readonly string[], options?: ListingOptions): AsyncIterable<FileInfo> {
+    return flatten(this.#listBatches(steps, options))
+  }
+
+  async *#listBatches(
+    steps: readonly string[],
+    options?: ListingOptions
+  ): AsyncGenerator<readonly FileInfo[], void, void> {
     const path = [cidToText(this.root), ...steps].join('/')
     const info = await this.#client.contentStat(path)
-    yield* info.type === 'directory' ? this.#client.contentDetails(path) : [info]
+    yield* info.type === 'directory' ? batchesOf(this.#client.contentDetails(path, options)) : [[info]]
   }
 
   async select(steps: readonly string[]): Promise<Selection> {
