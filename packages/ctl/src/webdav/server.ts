@@ -55,7 +55,7 @@ export async function serve(tree: Served, warn: Warn): Promise<Login & Disposabl
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const closed = new AbortController()
-    response.once('close', () => closed.abort())
+    response.once('close', () => response.writableFinished || closed.abort())
     try {
       await admit(request, access)
       const { body, ...head } = await replyTo(request, tree, closed.signal)

@@ -41,25 +41,26 @@ export interface Place {
 export class Download {
   readonly root: CID
   readonly #client: ClusterClient
-  readonly #signal: AbortSignal | undefined
+  /** The signals are combined only for a request, because that is costly. */
+  readonly #signals: readonly AbortSignal[]
   /** Counts the chunks and the failures of all responses, including those of {@link until}. */
   #progress = { count: 0 }
 
-  constructor(client: ClusterClient, root: CID, signal?: AbortSignal) {
+  constructor(client: ClusterClient, root: CID, ...signals: (AbortSignal | undefined)[]) {
     this.root = root
     this.#client = client
-    this.#signal = signal
+    this.#signals = signals.filter((signal) => signal !== undefined)
   }
 
   /** Returns a download of the same root that `signal` aborts as well. */
   until(signal: AbortSignal): Download {
-    const download = new Download(this.#client, this.root, AbortSignal.any([signal, this.#signal ?? signal]))
+    const download = new Download(this.#client, this.root, ...this.#signals, signal)
     download.#progress = this.#progress
     return download
   }
 
   open(selection: Partial<CarSelection>): BlockStream {
-    return new BlockStream((signal) => this.#request(selection, signal), this.#signal)
+    return new BlockStream((signal) => this.#request(selection, signal), this.#signals)
   }
 
   /**
@@ -189,8 +190,8 @@ export class BlockStream implements BlockReader, Disposable {
   readonly #blocks: AsyncGenerator<Block, undefined, void>
   #next: Promise<IteratorResult<Block, undefined>> | undefined
 
-  constructor(request: (signal: AbortSignal) => AsyncIterable<Uint8Array>, signal: AbortSignal | undefined) {
-    const end = signal === undefined ? this.#closed.signal : AbortSignal.any([signal, this.#closed.signal])
+  constructor(request: (signal: AbortSignal) => AsyncIterable<Uint8Array>, signals: readonly AbortSignal[]) {
+    const end = AbortSignal.any([...signals, this.#closed.signal])
     this.#blocks = (async function* (): AsyncGenerator<Block, undefined, void> {
       yield* (await parseCar(request(end))).blocks
       return undefined
