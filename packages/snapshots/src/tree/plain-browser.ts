@@ -60,7 +60,10 @@ export class PlainBrowser {
     const files = next
       .map((listed) => ({ ...listed, name: listed.member.name, key: this.#keyOf([...parent, listed.member.name]) }))
       .filter(({ member, key }) => member.type === 'file' && this.#cache.content(key) === undefined)
-      .filter(({ blockSize }) => (bytes += blockSize) <= AHEAD.bytes)
+      .filter(({ blockSize }) => {
+        bytes += blockSize
+        return bytes <= AHEAD.bytes
+      })
       .map((file) => ({ ...file, block: Promise.withResolvers<Uint8Array>() }))
     for (const { key, blockSize, block } of files) void this.#cache.keep(key, blockSize, block.promise)
     const receive = async (): Promise<void> => {
