@@ -43,7 +43,8 @@ describe('hasOnlyOwnChanges', () => {
 
   it('ends for good with a merge', async () => {
     const deltas = new TestBlocks()
-    const [a, b] = [await start(), await start({}, { deltas })]
+    const a = await start()
+    const b = await start({}, { deltas })
     await a.put('a')
     deltas.peers.push(a.set)
     await b.set.syncFrom(a.set.heads, PEER_A, 60_000)

@@ -270,7 +270,7 @@ export class DamageGuard {
       await this.#ipfs.pin(pin, { ...options, signal: call.signal, onStall, onLoss, onEmptyBlock, acceptsLoss })
     } catch (err) {
       await lookUp()
-      if (call.signal.aborted && signal?.aborted !== true) return this.#pin(pin, options)
+      if (call.signal.aborted && signal?.aborted !== true) return await this.#pin(pin, options)
       throw err
     }
     await lookup

@@ -5,7 +5,9 @@ describe('LinkedAbortController', () => {
   it('follows its parent until it is disposed of, and never aborts the parent', () => {
     const parent = new AbortController()
     const link = (): LinkedAbortController => new LinkedAbortController(parent.signal)
-    const [linked, disposed, aborted] = [link(), link(), link()]
+    const linked = link()
+    const disposed = link()
+    const aborted = link()
     disposed[Symbol.dispose]()
     aborted.abort('own')
     parent.abort('parent')
