@@ -1,10 +1,13 @@
 import { escapeBytes } from '@ipfs-cluster/api'
-import { TarPacker, tarPathProblem } from '@ipfs-cluster/dag/read'
+import { encodeTarEntry, TAR_END, tarPathProblem } from '@ipfs-cluster/dag/read'
 import type { TarEntry } from '@ipfs-cluster/dag/read'
 import { invalid, SnapshotError } from '../errors.ts'
 import { decimalSeconds } from '../format/signature.ts'
 import type { Selection } from '../tree/interface.ts'
 import type { Item, Sink } from '../tree/sink.ts'
+
+/** Bytes of the archive that wait for its consumer, before the download does. */
+const BUFFER = new ByteLengthQueuingStrategy({ highWaterMark: 8 << 20 })
 
 /** The fields of an entry that depend on its type. */
 type TypeFields = Pick<TarEntry, 'type' | 'size' | 'linkname'>
@@ -16,11 +19,10 @@ type TypeFields = Pick<TarEntry, 'type' | 'size' | 'linkname'>
  * @throws the error of the first entry that fails
  */
 export async function* tarOf(selection: Selection, name: string): AsyncGenerator<Uint8Array, void, void> {
-  const packer = new TarPacker()
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({}, {}, BUFFER)
+  const [reader, writer] = [readable.getReader(), writable.getWriter()]
   async function add(item: Item, fields: TypeFields, content: AsyncIterable<Uint8Array> | [] = []): Promise<void> {
-    const body = packer.add(entryOf(name, item, fields))
-    for await (const bytes of content) await body.write(bytes)
-    await body.close()
+    for await (const bytes of encodeTarEntry(entryOf(name, item, fields), content)) await writer.write(bytes)
   }
   const sink: Sink = {
     plan: () => 0,
@@ -31,8 +33,10 @@ export async function* tarOf(selection: Selection, name: string): AsyncGenerator
       throw error
     }
   }
-  const { reader } = packer
-  const packing = selection.restore(sink).then(() => packer.finalize())
+  const packing = selection.restore(sink).then(async () => {
+    await writer.write(TAR_END)
+    await writer.close()
+  })
   let failure: { error: unknown } | undefined
   packing.catch((error: unknown) => {
     failure = { error }

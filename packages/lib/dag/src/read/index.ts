@@ -8,6 +8,7 @@
  * const file = await unixfsNode(blocks, cid)
  * for await (const bytes of readFile(blocks, file, { offset: 1024 })) process.stdout.write(bytes)
  */
+export * from '../tar/encode-tar.ts'
 export * from './car.ts'
 export * from './codecs.ts'
 export * from './compare.ts'
