@@ -22,7 +22,7 @@ import { encodeCarHeader, encodeSectionHeader, importProfile } from '@ipfs-clust
 import type { AddEntry, Block } from '@ipfs-cluster/dag'
 import { editTree } from '@ipfs-cluster/dag/edit'
 import type { TreeEdit } from '@ipfs-cluster/dag/edit'
-import { walkDepthFirst } from '@ipfs-cluster/dag/read'
+import { readDepthFirst } from '@ipfs-cluster/dag/read'
 import type { BlockReader, ReadOptions } from '@ipfs-cluster/dag/read'
 import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -262,14 +262,8 @@ export async function* carOf(root: CID, blocks: Iterable<Block> | AsyncIterable<
 
 /** Yields all blocks of a DAG, the root last. */
 export async function* blocksOf(blocks: BlockReader, root: CID, options: ReadOptions): AsyncGenerator<Block> {
-  let data: Uint8Array = new Uint8Array()
-  const get = async (cid: CID): Promise<Uint8Array> => {
-    data = await blocks.get(cid, options)
-    return data
-  }
-  const source = { get, ensure: async (cid: CID) => (await get(cid)).length, leafSize: async () => undefined }
   const roots: Block[] = []
-  for await (const cid of walkDepthFirst(source, root, { ...options, readLeaves: true })) {
+  for await (const { cid, bytes: data } of readDepthFirst(blocks, root, options)) {
     if (roots.length === 0) roots.push({ cid, data })
     else yield { cid, data }
   }

@@ -4,10 +4,9 @@ import { encodeCarHeader, encodeSectionHeader } from '../car/encode-car.ts'
 import { parseCar } from '../car/parse-car.ts'
 import type { Car } from '../car/parse-car.ts'
 import { KuboError } from './errors.ts'
-import { HeldBlock } from './held-block.ts'
-import type { DagBlocks, ReadOptions } from './interface.ts'
-import { selectBlocks } from './select.ts'
-import { walkDepthFirst } from './walk.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
+import { readDepthFirst } from './walk.ts'
+import type { WalkOptions } from './walk.ts'
 
 /** Reads a CAR without verifying its blocks. @throws KuboError with Kubo's message if it is malformed */
 export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8Array[]>): Promise<Car> {
@@ -31,22 +30,14 @@ async function* blocksOf(source: Car['blocks']): Car['blocks'] {
   }
 }
 
-/**
- * Encodes a DAG as a CAR of version 1, in depth-first order and without duplicates. With `readAhead`, the limits of
- * `selectBlocks` apply.
- */
-export async function* writeCar(blocks: DagBlocks, root: CID, options: ReadOptions = {}): AsyncGenerator<Uint8Array> {
+/** Encodes a DAG of any size as a CAR of version 1, in depth-first order and without duplicates. */
+export async function* writeCar(
+  blocks: BlockReader,
+  root: CID,
+  options: ReadOptions & Pick<WalkOptions, 'onMissing'> = {}
+): AsyncGenerator<Uint8Array> {
   yield encodeCarHeader([root])
-  if (options.readAhead !== undefined) {
-    for await (const { cid, bytes } of selectBlocks(blocks, root, { scope: 'all', duplicates: false }, options)) {
-      yield encodeSectionHeader(cid.bytes, bytes.length)
-      yield bytes
-    }
-    return
-  }
-  for await (const cid of walkDepthFirst(blocks, root, options)) {
-    using block = new HeldBlock(blocks, cid, options)
-    const bytes = await block.bytes
+  for await (const { cid, bytes } of readDepthFirst(blocks, root, options)) {
     yield encodeSectionHeader(cid.bytes, bytes.length)
     yield bytes
   }

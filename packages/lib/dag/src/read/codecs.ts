@@ -8,7 +8,7 @@ import { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
 import { encode as varintOf } from 'uint8-varint'
-import { decodeBlock } from '../links.ts'
+import { assertDigestLimit, decodeBlock } from '../links.ts'
 import { IDENTITY } from '../multicodec.ts'
 import { decodeCbor, decodeDagCbor } from './cbor.ts'
 import { KuboError } from './errors.ts'
@@ -71,6 +71,11 @@ export function codecByName(name: string): Codec {
 /** True if blocks of the codec can contain links. */
 export function canLink(code: number): boolean {
   return !LINKLESS.has(code)
+}
+
+/** True if a block has no links, as far as that shows without decoding it. */
+export function isPlainLeaf(cid: CID, bytes: Uint8Array): boolean {
+  return cid.code === dagPb.code ? isPbLeaf(bytes) : !canLink(cid.code)
 }
 
 export interface BlockLink {
@@ -153,19 +158,30 @@ function* pbLinks(cid: CID, bytes: Uint8Array): Generator<BlockLink, void, undef
   }
 }
 
-/** Decodes one field of a dag-pb block, which is a valid node by itself. @returns undefined for the data */
+/** Decodes one field of a dag-pb block, which is a valid node by itself. */
+function decodeField(cid: CID, field: Uint8Array): dagPb.PBNode {
+  try {
+    const node = dagPb.decode(field)
+    for (const { Hash } of node.Links) assertDigestLimit(Hash)
+    return node
+  } catch (err) {
+    throw undecodable(cid, err)
+  }
+}
+
+/** @returns undefined for the field with the data */
 function decodeLink(cid: CID, field: Uint8Array): BlockLink | undefined {
-  const [link] = decodePb(cid, field).Links
+  const [link] = decodeField(cid, field).Links
   if (link === undefined) return undefined
-  const common = { cid: link.Hash, size: link.Tsize ?? 0 }
-  if (link.Name === undefined) return { name: '', ...common }
+  const size = link.Tsize ?? 0
+  if (link.Name === undefined) return { name: '', cid: link.Hash, size }
   // The name is read from the raw bytes, because the library drops a byte order mark, and replaces invalid UTF-8. It
   // has checked that the name follows the hash.
   const start = fieldEnd(cid, field, valueStart(field, 0))
   const exactName = nameFromBytes(field.subarray(valueStart(field, start), fieldEnd(cid, field, start)))
   return exactName.isWellFormed()
-    ? { name: exactName, ...common }
-    : { name: exactName.toWellFormed(), exactName, ...common }
+    ? { name: exactName, cid: link.Hash, size }
+    : { name: exactName.toWellFormed(), exactName, cid: link.Hash, size }
 }
 
 function valueStart(bytes: Uint8Array, at: number): number {
@@ -182,7 +198,7 @@ export function pbLinkCount(cid: CID, bytes: Uint8Array): number {
 /** Data of a dag-pb block; its links are not decoded. @throws KuboError if the block is malformed */
 export function pbData(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
   for (let at = 0; at < bytes.length; at = fieldEnd(cid, bytes, at)) {
-    if (bytes[at] === PB_DATA) return decodePb(cid, bytes.subarray(at, fieldEnd(cid, bytes, at))).Data
+    if (bytes[at] === PB_DATA) return decodeField(cid, bytes.subarray(at, fieldEnd(cid, bytes, at))).Data
   }
   return undefined
 }
@@ -282,7 +298,8 @@ export function isPbLeaf(bytes: Uint8Array, size: number = bytes.length): boolea
   if (bytes.length === 0) return true
   if (bytes[0] !== PB_DATA) return false
   let length = 0
-  for (const [i, byte] of bytes.subarray(1, 1 + MAX_LENGTH_SIZE).entries()) {
+  for (let i = 0; i < Math.min(MAX_LENGTH_SIZE, bytes.length - 1); i++) {
+    const byte = bytes[1 + i] ?? 0
     length += (byte & 0x7f) * 128 ** i
     if (byte < 0x80) return i + 2 + length === size
   }

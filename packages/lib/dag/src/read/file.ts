@@ -58,8 +58,9 @@ export async function* readFile(
   if (root.type === 'symlink') throw new KuboError('this dag node is not a regular file')
   const from = options.offset ?? 0
   const to = Math.min(root.size, from + (options.length ?? root.size))
-  using pieces = new PieceStack(blocks, options)
   yield* dataOf(root, 0, from, to)
+  if (root.partSizes.length === 0) return
+  using pieces = new PieceStack(blocks, options)
   await pieces.push(new Frame(root, 0, from, to))
   for (let next = await pieces.pop(); next !== undefined; next = await pieces.pop()) {
     const { piece } = next

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_CHUNK_SIZE } from '../defaults.ts'
-import { canLink } from './codecs.ts'
+import { canLink, isPlainLeaf } from './codecs.ts'
 import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import { MAX_LEAF_BYTES, WINDOW } from './window.ts'
@@ -14,6 +14,8 @@ const FRAME_BYTES = 256
 export const PREFETCH = { bytes: 8 << 20, links: 1024, requests: WINDOW.blocks } as const
 /** The same limits for stored blocks. Declared sizes are not verified, so the number of requests bounds the memory. */
 export const STORED = { bytes: 2 << 20, links: 256, requests: 64 } as const
+/** Links after which the prefetch of stored blocks continues, unless the reader has to wait earlier. */
+const PREFETCH_INTERVAL = 16
 /** Number of levels of a DAG whose next links can each fill {@link ReadOptions.readAhead}. */
 const LEVELS_AHEAD = 4
 /** Bytes that a block counts for: at least, for its bookkeeping, and until it has arrived. */
@@ -36,7 +38,7 @@ export interface Links<L> {
 
 /** Selects the blocks of a walk. The functions are also called ahead of the reader, so they must have no side effects. */
 export interface Traversal<L> {
-  /** The links to visit below a block whose codec can contain any. */
+  /** The links to visit below a block. Not called for a block that obviously has none. */
   linksOf(link: L, bytes: Uint8Array): Promise<Links<L> | undefined>
   /** False to visit a link without reading its block. @default true */
   reads?(link: L): boolean
@@ -65,7 +67,8 @@ interface Read<L> {
   readonly frame: Frame<L>
   readonly block: HeldBlock | undefined
   readonly isPrefetched: boolean
-  state: 'requested' | 'arrived' | 'failed' | 'released'
+  /** An `arrived` block may have links. A `settled` one is a leaf, has failed, or is not read. */
+  state: 'requested' | 'arrived' | 'settled' | 'released'
   /** Bytes that it counts for in the limits. */
   size: number
   expansion: Promise<Frame<L> | undefined> | undefined
@@ -102,6 +105,8 @@ export class LinkStack<L extends Link> implements Disposable {
   #aheadBytes = 0
   #nearBytes = 0
   #requests = 0
+  #visits = 0
+  #isDisposed = false
 
   constructor(blocks: BlockReader, traversal: Traversal<L>, options: ReadOptions) {
     this.#blocks = blocks
@@ -134,7 +139,8 @@ export class LinkStack<L extends Link> implements Disposable {
       await yieldIfDue()
       this.#options.signal.throwIfAborted()
       this.#readAhead(frame)
-      this.#prefetch()
+      const isWaiting = frame.ahead[0]?.state === 'requested'
+      if (isWaiting || this.#limits === PREFETCH || ++this.#visits % PREFETCH_INTERVAL === 0) this.#prefetch()
       const read = frame.ahead.shift()
       if (read === undefined && frame.failure !== undefined) throw frame.failure.error
       // The frame is dropped before the children are pushed, so that a linked list takes constant memory.
@@ -155,7 +161,7 @@ export class LinkStack<L extends Link> implements Disposable {
   /** Pushes the links below the current one. @throws the errors of its block, and of {@link Traversal.linksOf} */
   async descend(): Promise<void> {
     const read = this.#current
-    if (read === undefined || !canLink(read.link.cid.code)) return
+    if (read === undefined) return
     const children = await (read.expansion ?? this.#childrenOf(read))
     read.children = undefined
     if (children !== undefined) this.#push(children)
@@ -163,7 +169,9 @@ export class LinkStack<L extends Link> implements Disposable {
 
   /** Aborts all reads. */
   [Symbol.dispose](): void {
-    this.#disposed.abort()
+    this.#isDisposed = true
+    // An abort creates an error, which costs more than the walk of a small DAG.
+    if (this.#requests > 0) this.#disposed.abort()
     this.#leave()
     this.#discard(this.#frames.flatMap(({ ahead }) => ahead))
     this.#hold[Symbol.dispose]()
@@ -209,7 +217,7 @@ export class LinkStack<L extends Link> implements Disposable {
       frame,
       block,
       isPrefetched,
-      state: 'requested',
+      state: isRead ? 'requested' : 'settled',
       size: 0,
       expansion: undefined,
       children: undefined
@@ -219,12 +227,12 @@ export class LinkStack<L extends Link> implements Disposable {
     if (block === undefined) return
     this.#requests++
     void block.bytes.then(
-      ({ length }) => this.#onSettled(read, 'arrived', length),
-      () => this.#onSettled(read, 'failed', 0)
+      (bytes) => this.#onSettled(read, isPlainLeaf(link.cid, bytes) ? 'settled' : 'arrived', bytes.length),
+      () => this.#onSettled(read, 'settled', 0)
     )
   }
 
-  #onSettled(read: Read<L>, state: 'arrived' | 'failed', bytes: number): void {
+  #onSettled(read: Read<L>, state: 'arrived' | 'settled', bytes: number): void {
     this.#requests--
     if (read.state !== 'released') {
       read.state = state
@@ -236,7 +244,7 @@ export class LinkStack<L extends Link> implements Disposable {
 
   /** Requests the next blocks in depth-first order, as far as their CIDs are known and the limits allow. */
   #prefetch(): void {
-    if (this.#options.signal.aborted || readAheadOf(this.#options) === 1) return
+    if (this.#isDisposed || this.#options.signal.aborted || readAheadOf(this.#options) === 1) return
     const { bytes, requests } = this.#limits
     let remaining = this.#limits.links
     const visit = (frame: Frame<L>): void => {
@@ -261,8 +269,7 @@ export class LinkStack<L extends Link> implements Disposable {
   }
 
   #expand(read: Read<L>): void {
-    read.expansion = canLink(read.link.cid.code) ? this.#childrenOf(read) : NO_CHILDREN
-    if (read.expansion === NO_CHILDREN) return
+    read.expansion = this.#childrenOf(read)
     read.expansion
       .then((children) => {
         if (read.state === 'released' || children === undefined || isEmpty(children)) return
@@ -276,7 +283,9 @@ export class LinkStack<L extends Link> implements Disposable {
   }
 
   async #childrenOf({ link, block }: Read<L>): Promise<Frame<L> | undefined> {
-    const links = block && (await this.#traversal.linksOf(link, await block.bytes))
+    const bytes = await block?.bytes
+    if (bytes === undefined || isPlainLeaf(link.cid, bytes)) return undefined
+    const links = await this.#traversal.linksOf(link, bytes)
     return links && frameOf(links)
   }
 
@@ -305,8 +314,6 @@ export class LinkStack<L extends Link> implements Disposable {
     }
   }
 }
-
-const NO_CHILDREN = Promise.resolve(undefined)
 
 /** Estimates the size of a block from the declared size of its DAG. */
 function expectedSize({ cid, size, name = '' }: Link): number {

@@ -41,18 +41,20 @@ export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
   const links = { [Symbol.iterator]: () => linksOf(cid, bytes) }
   // The library substitutes a default for a mode that the block does not store, so its private field is checked.
   const mode = unixfs['_originalMode'] === 0 ? undefined : unixfs.mode
-  const common = { cid, links, blockSize, mode, mtime: unixfs.mtime }
+  const { mtime } = unixfs
   switch (unixfs.type) {
     case 'directory':
-      return { ...common, type: 'directory' }
+      return { cid, links, blockSize, mode, mtime, type: 'directory' }
     case 'hamt-sharded-directory':
-      return { ...common, type: 'directory', fanout: fanoutOf(unixfs) }
+      return { cid, links, blockSize, mode, mtime, type: 'directory', fanout: fanoutOf(unixfs) }
     case 'symlink': {
       const exactTarget = nameFromBytes(unixfs.data ?? new Uint8Array())
-      return { ...common, type: 'symlink', target: exactTarget.toWellFormed(), exactTarget }
+      return { cid, links, blockSize, mode, mtime, type: 'symlink', target: exactTarget.toWellFormed(), exactTarget }
     }
-    default:
-      return { ...common, type: 'file', ...fileContent(unixfs, pbLinkCount(cid, bytes)) }
+    default: {
+      const { data, partSizes, size } = fileContent(unixfs, pbLinkCount(cid, bytes))
+      return { cid, links, blockSize, mode, mtime, type: 'file', data, partSizes, size }
+    }
   }
 }
 

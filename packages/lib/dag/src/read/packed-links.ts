@@ -1,5 +1,7 @@
 import { BytesBuilder, yieldIfDue } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
+import { decoding, linksOf } from './codecs.ts'
+import type { ReadOptions } from './interface.ts'
 import type { Link, Links } from './link-stack.ts'
 
 /**
@@ -27,6 +29,11 @@ export async function pack(links: Iterator<Link, void>, bytes: number): Promise<
   const packed = cids.finish()
   const rest = sizes.length < MAX_PACKED ? undefined : links
   return { links: unpack(packed, sizes, rest), cost: packed.length + 8 * sizes.length + (rest ? bytes : 0) }
+}
+
+/** Packs all links of a block. @throws KuboError if it cannot be decoded */
+export async function packLinksOf(cid: CID, bytes: Uint8Array, options: ReadOptions): Promise<Links<Link>> {
+  return pack(await decoding(cid, bytes, linksOf, options), bytes.length)
 }
 
 /** Yields links from concatenated CIDs and their sizes, and then the rest. */

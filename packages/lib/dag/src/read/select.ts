@@ -2,7 +2,7 @@ import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB } from '../multicodec.ts'
-import { decoding, linksOf } from './codecs.ts'
+import { decoding } from './codecs.ts'
 import { shardPrefixLength } from './directory.ts'
 import { KuboError } from './errors.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
@@ -10,7 +10,7 @@ import { LinkStack } from './link-stack.ts'
 import type { Link, Links, Traversal } from './link-stack.ts'
 import { parseNode } from './node.ts'
 import type { UnixfsNode } from './node.ts'
-import { pack, unpack } from './packed-links.ts'
+import { pack, packLinksOf, unpack } from './packed-links.ts'
 
 /** Maximum number of blocks among which duplicates are detected. They take 100 MiB. */
 const MAX_UNIQUE_BLOCKS = 5_000_000
@@ -56,7 +56,7 @@ export async function* selectBlocks(
   const traversal: Traversal<SelectedLink> = {
     skips: ({ cid }) => complete.has(cid.bytes),
     async linksOf(link, bytes) {
-      if (scope === 'all') return pack(await decoding(link.cid, bytes, linksOf, options), bytes.length)
+      if (scope === 'all') return packLinksOf(link.cid, bytes, options)
       return scope === 'entity' ? entityLinks(link, bytes, options) : undefined
     }
   }

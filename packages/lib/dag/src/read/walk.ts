@@ -1,12 +1,15 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockLease, DagBlocks, ReadOptions } from './interface.ts'
+import type { BlockLease, BlockReader, DagBlocks, ReadOptions } from './interface.ts'
 import { CidStack } from './cid-stack.ts'
-import { canLink, decoding, linksOf } from './codecs.ts'
+import { canLink, decoding, isPlainLeaf, linksOf } from './codecs.ts'
 import type { BlockLink } from './codecs.ts'
 import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB, IDENTITY } from '../multicodec.ts'
+import { LinkStack } from './link-stack.ts'
+import type { Link, Traversal } from './link-stack.ts'
+import { packLinksOf } from './packed-links.ts'
 import { FetchWindow } from './window.ts'
 
 /**
@@ -16,6 +19,8 @@ import { FetchWindow } from './window.ts'
 const MAX_COUNTERPARTS = 100_000
 /** Blocks after which a walk yields to the event loop: if all are in memory, nothing else makes it wait. */
 const BLOCKS_PER_TURN = 256
+/** Stands for a leaf that is not read. An empty block has no links in the codecs of such leaves. */
+const NO_LINKS = new Uint8Array(0)
 
 export interface WalkOptions extends ReadOptions {
   /**
@@ -165,27 +170,51 @@ export async function traverse(
   if (failure !== undefined) throw failure.err
 }
 
-/**
- * Yields the CIDs of a DAG in depth-first order, one block at a time. Use {@link walk} where blocks must be fetched.
- */
+/** Yields the CIDs of a DAG in depth-first order, without duplicates. */
 export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: WalkOptions = {}): AsyncGenerator<CID> {
-  const seen = options.seen ?? new FingerprintSet()
-  const stack = new CidStack()
-  stack.push(root.bytes)
-  using hold = new Hold(options.memory)
+  const sizes = new WeakMap<CID, number>()
+  const get = async (cid: CID, read?: ReadOptions): Promise<Uint8Array> => {
+    options.lease?.protect(cid.multihash.bytes)
+    const { bytes = NO_LINKS, size } = await readLinking(blocks, cid, read ?? options)
+    if (options.onBlock !== undefined) sizes.set(cid, size)
+    return bytes
+  }
   let visited = 0
-  for (let cid = stack.pop(); cid !== undefined; cid = stack.pop()) {
-    if (!seen.add(cid.bytes)) continue
+  for await (const { cid } of readDepthFirst({ get }, root, options)) {
     if (++visited % BLOCKS_PER_TURN === 0) await nextTurn()
+    options.onBlock?.(cid, sizes.get(cid) ?? 0)
+    yield cid
+  }
+}
+
+/** Yields the blocks of a DAG of any size in depth-first order, without duplicates. */
+export async function* readDepthFirst(
+  blocks: BlockReader,
+  root: CID,
+  options: ReadOptions & Pick<WalkOptions, 'seen' | 'onMissing'> = {}
+): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
+  const seen = options.seen ?? new FingerprintSet()
+  const traversal: Traversal<Link> = {
+    skips: ({ cid }) => seen.has(cid.bytes),
+    linksOf: ({ cid }, bytes) => packLinksOf(cid, bytes, options)
+  }
+  using stack = new LinkStack(blocks, traversal, options)
+  using hold = new Hold(options.memory)
+  stack.push({ links: [{ cid: root, size: 0 }].values(), cost: 0 })
+  for (let next = await stack.pop(); next?.bytes !== undefined; next = await stack.pop()) {
+    const { cid } = next.link
+    if (!seen.add(cid.bytes)) continue
+    if (seen instanceof FingerprintSet) hold.resize(seen.byteLength)
+    let bytes: Uint8Array
     try {
-      stack.push((await visitBlock(blocks, cid, (link) => !seen.has(link.cid.bytes), options)).links)
+      bytes = await next.bytes
+      await stack.descend()
     } catch (err) {
       if (options.onMissing === undefined || options.signal?.aborted === true) throw err
       options.onMissing(cid, err)
       continue
     }
-    hold.resize(stack.byteLength + (seen instanceof FingerprintSet ? seen.byteLength : 0))
-    yield cid
+    yield { cid, bytes }
   }
 }
 
@@ -200,7 +229,10 @@ async function visitBlock(
   options.lease?.protect(cid.multihash.bytes)
   const { bytes, size } = await readLinking(blocks, cid, options)
   const links = new BytesBuilder()
-  for (const link of bytes === undefined ? [] : await decoding(cid, bytes, linksOf, options)) {
+  // A leaf takes no time slice: the waiting blocks of a walk are resumed one at a time, and would be read that way.
+  for (const link of bytes === undefined || isPlainLeaf(cid, bytes)
+    ? []
+    : await decoding(cid, bytes, linksOf, options)) {
     if (isWanted(link)) links.bytes(link.cid.bytes)
     await yieldIfDue()
     options.signal?.throwIfAborted()
