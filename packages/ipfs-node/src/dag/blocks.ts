@@ -51,6 +51,8 @@ const CACHE = { max: 256, maxSize: 16 << 20, maxEntrySize: 2 << 20 }
  * it.
  */
 const MAX_DISK_READS = 32
+/** Bytes up to which a block does not count toward that limit, so that many of them can share a system call. */
+const SMALL_BLOCK = 16 << 10
 /** Bytes of fetched blocks that may wait for the disk: the windows of the default number of concurrent pins. */
 const MAX_WRITE_BACKLOG = 160 << 20
 /** Milliseconds for other nodes to send a block that the disk or the bucket does not return. */
@@ -110,13 +112,8 @@ export class Blocks implements DagBlocks {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
-    const read = async (): Promise<Uint8Array | undefined> => {
-      options.signal?.throwIfAborted()
-      const acceptsChecksum = options.readLeaves !== true
-      return this.#read(cid, { acceptsChecksum })
-    }
-    // A bucket needs more concurrency, because of its latency.
-    const reading = this.store.segments.remote === undefined ? this.#diskReads(read) : read()
+    const admit = (length: number): Promise<Disposable> | undefined => this.#admitRead(length, options.signal)
+    const reading = this.#read(cid, { acceptsChecksum: options.readLeaves !== true, admit })
     const stored = await reading.catch((err: unknown) => this.#fallBack(cid, err, options, options.lease !== undefined))
     if (options.lease !== undefined) return stored ?? this.#fetchAndPut(cid, options)
     this.#countRead(cid, stored !== undefined, options)
@@ -205,6 +202,17 @@ export class Blocks implements DagBlocks {
     this.reads[isHit ? 'hits' : 'misses']++
     // Only a repeated read protects a cached block, so one large download does not evict popular content.
     if (isHit) this.store.recent.onRead(cid.multihash.bytes)
+  }
+
+  #admitRead(length: number, signal: AbortSignal | undefined): Promise<Disposable> | undefined {
+    // A bucket needs more concurrency, because of its latency.
+    if (length <= SMALL_BLOCK || this.store.segments.remote !== undefined) return undefined
+    const admitted = Promise.withResolvers<Disposable>()
+    this.#diskReads(() => {
+      signal?.throwIfAborted()
+      return new Promise<void>((release) => admitted.resolve({ [Symbol.dispose]: release }))
+    }).catch(admitted.reject)
+    return admitted.promise
   }
 
   /** Reads a stored block. An error names it by the CID of the request. */

@@ -17,6 +17,8 @@ import { KuboError } from '../errors.ts'
 
 /** Bytes from which a block is worth hashing in another thread. */
 const MIN_OFFLOAD_SIZE = 128 * 1024
+/** Bytes up to which SHA-256 costs less than the read of the block, and needs no time slice. */
+const MAX_INSTANT_SIZE = 16 * 1024
 const SHA256_SIZE = 32
 
 /** Multihash code of a hash function, undefined if the name is unknown. */
@@ -76,6 +78,7 @@ export function isBlock(multihash: Uint8Array, bytes: Uint8Array): boolean {
  */
 export async function isBlockAsync(multihash: Uint8Array, bytes: Uint8Array): Promise<boolean> {
   const isSha256 = multihash[0] === SHA2_256 && multihash[1] === SHA256_SIZE
+  if (isSha256 && bytes.length <= MAX_INSTANT_SIZE) return isBlock(multihash, bytes)
   // The author of a block chooses its hash function, and some take 200 ms, so the hashing runs in time slices.
   if (!isSha256 || bytes.length < MIN_OFFLOAD_SIZE) return timeSliced(() => isBlock(multihash, bytes))
   return Buffer.from(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)).equals(multihash.subarray(2))

@@ -14,6 +14,8 @@ export interface StoreReadOptions {
    * @default false
    */
   acceptsChecksum?: boolean
+  /** Awaited before a block of this many bytes is read. The result is disposed of once the block is verified. */
+  admit?: ((length: number) => Promise<Disposable> | undefined) | undefined
 }
 
 /** The object in a bucket that has replaced the file of a segment. */

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { codeOf } from '../errors.ts'
 import { CAR_HEADER } from './car-section.ts'
 import { disk, ignoreMissing } from './files.ts'
+import { JoinedReads } from './joined-reads.ts'
 import type { RemoteObject, StoreReadOptions } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 
@@ -46,6 +47,7 @@ export class Segment {
   skippedRanges = 0
   readonly #owner: SegmentOwner
   readonly #createdAt = performance.now()
+  readonly #reads = new JoinedReads((offset, length) => this.use((handle) => readFully(handle, offset, length)))
   #size: number
   #row: SegmentRow
   #handle: Promise<FileHandle> | undefined
@@ -142,7 +144,7 @@ export class Segment {
 
   /** @param reopens - uses a new descriptor, because an open one outlives a deleted file and an unmounted disk */
   async #readFile(offset: number, length: number, reopens: boolean): Promise<Buffer> {
-    if (!reopens) return this.use((handle) => readFully(handle, offset, length))
+    if (!reopens) return this.#reads.read(offset, length)
     const handle = await disk.open(this.path, 'r')
     return readFully(handle, offset, length).finally(() => closeQuietly(handle))
   }
