@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { heapGrowth } from '@ipfs-cluster/runtime'
+import { ChunkJoiner } from '../http/write.ts'
 
 /** Maximum bytes per write, so that a slow client makes progress within a large block. */
 const MAX_WRITE = 256 * 1024
@@ -36,13 +37,14 @@ export async function sendReply(
   const content = typeof body === 'string' ? Buffer.from(body) : body
   if (content instanceof Uint8Array) head['Content-Length'] = content.length
   if (content !== undefined && response.req.method !== 'HEAD') {
+    using output = new ChunkJoiner(response)
     // Without `heapGrowth`, the buffers of a download would cause a full garbage collection every 20 MiB.
     for await (const chunk of content instanceof Uint8Array ? [content] : content) {
       heapGrowth.onBlocks(chunk.length)
       signal?.throwIfAborted()
       if (!response.headersSent) response.writeHead(status, head)
       for (let at = 0; at < chunk.length; at += MAX_WRITE) {
-        if (!response.write(chunk.subarray(at, at + MAX_WRITE))) await once(response, 'drain', { signal })
+        if (!output.write(chunk.subarray(at, at + MAX_WRITE))) await once(response, 'drain', { signal })
         onProgress?.()
       }
     }

@@ -2,11 +2,9 @@ import type { ServerResponse } from 'node:http'
 import { exceededLimit } from '@ipfs-cluster/api'
 import { isOverBudget } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
-import { drained, write } from '../http/write.ts'
+import { ChunkJoiner, drained } from '../http/write.ts'
 
 const EXPOSED_HEADERS = 'X-Stream-Output, X-Chunked-Output, X-Content-Length'
-/** Characters up to which lines are coalesced into one write. */
-const MAX_PENDING_CHARS = 16 << 10
 
 /**
  * Response to a request, in a format of Kubo's HTTP API: a JSON document, JSON lines, or bytes. An error before the
@@ -16,13 +14,14 @@ const MAX_PENDING_CHARS = 16 << 10
 export class Reply {
   readonly #response: ServerResponse
   readonly #drainBody: () => Promise<unknown>
-  #lines = ''
+  readonly #output: ChunkJoiner
   #bytes = 0
 
   /** @param drainBody - discards the unread request body, before the connection is closed */
   constructor(response: ServerResponse, drainBody: () => Promise<unknown>) {
     this.#response = response
     this.#drainBody = drainBody
+    this.#output = new ChunkJoiner(response)
   }
 
   /** Size of the body so far, in bytes. */
@@ -39,12 +38,7 @@ export class Reply {
   /** Adds a JSON line. */
   async emit(value: unknown): Promise<void> {
     this.#beginLines()
-    if (this.#response.writableNeedDrain) await drained(this.#response)
-    const isFirst = this.#lines === ''
-    this.#lines += `${JSON.stringify(value)}\n`
-    // Lines of the same turn of the event loop are coalesced into one write.
-    if (this.#lines.length > MAX_PENDING_CHARS) await this.#flushLines()
-    else if (isFirst) setImmediate(() => void this.#flushLines().catch(() => {}))
+    await this.#write(`${JSON.stringify(value)}\n`)
   }
 
   /** Responds with bytes. @param options.length - size of the content in bytes, for the progress bars of clients */
@@ -79,7 +73,6 @@ export class Reply {
   /** Ends the response. If nothing was written, the body is an empty stream of JSON lines. */
   async end(): Promise<void> {
     if (!this.#response.headersSent) this.#beginLines()
-    await this.#flushLines()
     await this.#close()
   }
 
@@ -92,13 +85,13 @@ export class Reply {
       this.#head(statusOf(err), { 'Content-Type': 'application/json' })
       await this.#write(`${JSON.stringify({ Message: message, Code: code, Type: 'error' })}\n`)
     } else {
-      await this.#flushLines()
       this.#response.addTrailers({ 'X-Stream-Error': message.replace(/[^\t\x20-\x7e]+/g, ' ') })
     }
     await this.#close()
   }
 
   async #close(): Promise<void> {
+    this.#output.flush()
     // The end of the response closes the connection unless it is kept alive, so the request body is drained first.
     if (!this.#response.shouldKeepAlive) await this.#drainBody()
     this.#response.end()
@@ -120,15 +113,12 @@ export class Reply {
     })
   }
 
+  /** @throws Error if the client has disconnected */
   async #write(chunk: string | Uint8Array): Promise<void> {
-    this.#bytes += Buffer.byteLength(chunk)
-    await write(this.#response, chunk)
-  }
-
-  async #flushLines(): Promise<void> {
-    const lines = this.#lines
-    this.#lines = ''
-    if (lines !== '') await this.#write(lines)
+    if (this.#response.destroyed) throw new Error('the client has disconnected')
+    const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk
+    this.#bytes += bytes.length
+    if (!this.#output.write(bytes)) await drained(this.#response)
   }
 }
 
