@@ -1,4 +1,4 @@
-import { escapeHtml } from '@ipfs-cluster/api'
+import { cidToText, escapeHtml } from '@ipfs-cluster/api'
 import type { DirectoryEntry } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { Route } from './context.ts'
@@ -59,7 +59,7 @@ function breadcrumbs(route: Route): string {
 }
 
 function cidLink(route: Route, { cid, name }: DirectoryEntry): string {
-  const text = cid.toString()
+  const text = cidToText(cid)
   const gateway = pathGateway(route)
   // The name is encoded twice, as the conformance suite requires.
   const filename = encodeURIComponent(encodeURIComponent(name))

@@ -1,3 +1,4 @@
+import { cidToText } from '@ipfs-cluster/api'
 import type { DagBlocks, ReadOptions } from '@ipfs-cluster/dag/read'
 import { bases } from 'multiformats/basics'
 import type { CID } from 'multiformats/cid'
@@ -68,7 +69,7 @@ export function isOffline(options: Options): boolean {
 export function cidEncoder(options: Pick<Options, 'string' | 'bool'>): (cid: CID) => string {
   const name = options.string('cid-base')
   if (name === undefined || name === '') {
-    return options.bool('upgrade-cidv0-in-output') === true ? (cid) => cid.toV1().toString() : (cid) => cid.toString()
+    return options.bool('upgrade-cidv0-in-output') === true ? (cid) => cidToText(cid.toV1()) : cidToText
   }
   const base = Object.values(bases).find((each) => each.name === name || each.prefix === name)
   if (base === undefined) throw new KuboError(`Unsupported multibase encoding: ${name}`)

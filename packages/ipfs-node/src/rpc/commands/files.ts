@@ -2,9 +2,9 @@ import { createGzip } from 'node:zlib'
 import { Readable } from 'node:stream'
 import { DAG_PB, RAW } from '@ipfs-cluster/dag'
 import {
-  listDirectory,
   listLinks,
   parsePath,
+  readEntries,
   readFile,
   resolve,
   resolveBlock,
@@ -256,20 +256,18 @@ async function* concatenate(
 }
 
 async function* lsLinks(context: ReadContext, path: string): AsyncGenerator<LsLink> {
-  const { blocksOf, read } = context
+  const { blocksOf, options, read } = context
   const blocks = blocksOf(path)
   const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
-  const entries = root.type === 'directory' ? listDirectory(blocks, root, read) : listLinks(root, read)
-  for await (const entry of entries) yield lsLink(context, blocks, entry)
+  const looksInside = options.bool('resolve-type') !== false || options.bool('size') !== false
+  const reads = ({ cid }: DirectoryEntry): boolean => looksInside && cid.code === DAG_PB
+  for await (const { entry, node } of readEntries(blocks, root, { reads }, read)) yield lsLink(context, entry, node)
 }
 
-async function lsLink(context: ReadContext, blocks: BlockReader, { name, cid, size }: DirectoryEntry): Promise<LsLink> {
-  const { options, encode, read } = context
+function lsLink({ encode }: ReadContext, { name, cid, size }: DirectoryEntry, child: UnixfsNode | undefined): LsLink {
   const link = { Name: name, Hash: encode(cid), Size: 0, Type: 0, Target: '', Mode: 0, ModTime: ZERO_TIME }
   if (cid.code === RAW) return { ...link, Size: size, Type: TYPES.file }
-  const looksInside = options.bool('resolve-type') !== false || options.bool('size') !== false
-  if (cid.code !== DAG_PB || !looksInside) return link
-  const child = await unixfsNode(blocks, cid, read)
+  if (child === undefined) return link
   return {
     ...link,
     Size: contentSize(child),

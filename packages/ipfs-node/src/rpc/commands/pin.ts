@@ -1,3 +1,4 @@
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import { resolveBlock, walk } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { KuboError, messageOf } from '../../errors.ts'
@@ -202,24 +203,24 @@ async function* allPins(context: RpcContext, type: PinType): AsyncGenerator<List
   const { node, options, read, encode } = context
   const filter = options.string('name') ?? ''
   const showNames = showsNames(context)
+  const roots = (type === 'indirect' || type === 'all') && filter === '' ? new FingerprintSet() : undefined
   for (const mode of ['recursive', 'direct'] as const) {
-    if (type !== mode && type !== 'all') continue
+    const isListed = type === mode || type === 'all'
+    if (!isListed && roots === undefined) continue
     for await (const { cid, name, isIncomplete } of node.pins.list(mode)) {
-      if (!isIncomplete && name.includes(filter)) yield { Cid: encode(cid), Name: showNames ? name : '', Type: mode }
+      roots?.add(cid.bytes)
+      if (!isListed || isIncomplete || !name.includes(filter)) continue
+      yield { Cid: encode(cid), Name: showNames ? name : '', Type: mode }
     }
   }
-  if ((type !== 'indirect' && type !== 'all') || filter !== '') return
+  if (roots === undefined) return
   for await (const cid of node.pinLookup.listIndirect(read)) {
-    if (!(await isRoot(node, cid))) yield { Cid: encode(cid), Name: '', Type: 'indirect' }
+    if (!roots.has(cid.bytes)) yield { Cid: encode(cid), Name: '', Type: 'indirect' }
   }
 }
 
 function showsNames({ options }: RpcContext): boolean {
   return options.bool('names') === true || (options.string('name') ?? '') !== ''
-}
-
-async function isRoot({ pins }: RpcContext['node'], cid: CID): Promise<boolean> {
-  return ((await pins.find(cid, 'recursive')) ?? (await pins.find(cid, 'direct'))) !== undefined
 }
 
 /** Encodes all pins as the keys of one JSON document, in chunks, as there may be a million. */

@@ -1,7 +1,8 @@
-import { decoding, linksOf, resolveBlock } from '@ipfs-cluster/dag/read'
-import type { BlockLink, DagBlocks } from '@ipfs-cluster/dag/read'
-import { Hold, yieldIfDue } from '@ipfs-cluster/runtime'
+import { decoding, LinkStack, linksOf, resolveBlock } from '@ipfs-cluster/dag/read'
+import type { BlockLink, DagBlocks, Links, Traversal } from '@ipfs-cluster/dag/read'
+import { Hold } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { keyOf } from '../../store/block-store.ts'
 import { rawCid } from '../../store/hashes.ts'
 import { KuboError, messageOf } from '../../errors.ts'
 import type { Command, ReadContext } from '../context.ts'
@@ -64,6 +65,12 @@ interface RefSettings {
   format: string
 }
 
+interface Ref extends BlockLink {
+  from: CID
+  /** 1 for the links of the root. */
+  depth: number
+}
+
 class RefLister {
   readonly #context: ReadContext
   readonly #settings: RefSettings
@@ -78,38 +85,39 @@ class RefLister {
   /** Yields the links below a root in depth-first order. Not recursive, as a DAG can have any depth. */
   async *refs(blocks: DagBlocks, root: CID): AsyncGenerator<string> {
     const { read } = this.#context
-    const stack = [await this.#linksOf(blocks, root)]
-    for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
-      await yieldIfDue()
-      const next = top.links.next()
-      if (next.done === true) {
-        stack.pop()?.hold[Symbol.dispose]()
-        continue
-      }
-      const { cid } = next.value
-      const { goDeeper, isNew } = this.#visit(cid, stack.length)
-      if (!goDeeper && !isNew) continue
-      await blocks.ensure(cid, read)
+    const traversal: Traversal<Ref> = {
+      linksOf: ({ cid, depth }, bytes) => this.#linksOf(cid, bytes, depth + 1),
+      reads: (ref) => this.#goesDeeper(ref),
+      skips: (ref) => this.#isOmitted(ref)
+    }
+    using stack = new LinkStack(blocks, traversal, read)
+    stack.push(await this.#linksOf(root, await blocks.get(root, read), 1))
+    for (let next = await stack.pop(); next !== undefined; next = await stack.pop()) {
+      const { link, bytes } = next
+      const isNew = this.#markSeen(link)
+      if (bytes === undefined && !isNew) continue
+      // A block that is stored but cannot be read is listed before its error.
+      const ensure = (): Promise<number> => blocks.ensure(link.cid, read)
+      await (bytes?.catch(ensure) ?? ensure())
       if (isNew) {
         // A format can repeat a name of 2 MiB hundreds of times, so each line is charged to the memory budget.
-        using _line = new Hold(read.memory, this.#settings.format.length * next.value.name.length)
-        yield this.#describe(top.from, next.value)
+        using _line = new Hold(read.memory, this.#settings.format.length * link.name.length)
+        yield this.#describe(link)
       }
-      if (goDeeper) stack.push(await this.#linksOf(blocks, cid))
+      await bytes
+      await stack.descend()
     }
   }
 
-  async #linksOf(blocks: DagBlocks, from: CID): Promise<{ from: CID; hold: Hold; links: Iterator<BlockLink> }> {
-    const { read } = this.#context
-    const bytes = await blocks.get(from, read)
+  async #linksOf(from: CID, bytes: Uint8Array, depth: number): Promise<Links<Ref>> {
+    const links = Iterator.from(await decoding(from, bytes, linksOf, this.#context.read))
     return {
-      from,
-      hold: new Hold(read.memory, LEVEL_BYTES + bytes.length),
-      links: await decoding(from, bytes, linksOf, read)
+      links: links.map(({ cid, name, size }) => ({ cid, name, size, from, depth })),
+      cost: LEVEL_BYTES + bytes.length
     }
   }
 
-  #describe(from: CID, { cid, name }: BlockLink): string {
+  #describe({ from, cid, name }: Ref): string {
     const { encode } = this.#context
     return this.#settings.format
       .replaceAll('<src>', () => encode(from))
@@ -117,17 +125,27 @@ class RefLister {
       .replaceAll('<linkname>', () => name)
   }
 
-  #visit(cid: CID, depth: number): { goDeeper: boolean; isNew: boolean } {
+  #goesDeeper({ depth }: Ref): boolean {
+    const { maxDepth } = this.#settings
+    return maxDepth < 0 || depth < maxDepth
+  }
+
+  /** True if a link is too deep, or is listed already with all that is below it. */
+  #isOmitted({ cid, depth }: Ref): boolean {
     const { maxDepth, unique } = this.#settings
-    if (maxDepth >= 0 && depth > maxDepth) return { goDeeper: false, isNew: false }
-    const goDeeper = maxDepth < 0 || depth < maxDepth
-    if (!unique) return { goDeeper, isNew: true }
-    const key = cid.toString()
-    const before = this.#seen.get(key)
-    if (before !== undefined && (maxDepth < 0 || before <= depth)) return { goDeeper: false, isNew: false }
-    if (before === undefined) this.#context.read.memory?.charge(SEEN_BYTES)
+    if (maxDepth >= 0 && depth > maxDepth) return true
+    const before = unique ? this.#seen.get(keyOf(cid.bytes)) : undefined
+    return before !== undefined && (maxDepth < 0 || before <= depth)
+  }
+
+  /** @returns true if the link must be listed */
+  #markSeen({ cid, depth }: Ref): boolean {
+    if (!this.#settings.unique) return true
+    const key = keyOf(cid.bytes)
+    const isNew = !this.#seen.has(key)
+    if (isNew) this.#context.read.memory?.charge(SEEN_BYTES)
     this.#seen.set(key, depth)
-    return { goDeeper, isNew: before === undefined }
+    return isNew
   }
 }
 
