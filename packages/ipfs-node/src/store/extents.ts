@@ -6,18 +6,18 @@
  */
 import { open } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
+import { MAX_GAP, runsOf } from './runs.ts'
+import type { Range } from './runs.ts'
 
 /** Maximum bytes of one read. */
 const MAX_RUN = 2 << 20
 
-/** Receives the bytes between the blocks of one read. Copying up to this many costs less than a system call. */
-const GAP = Buffer.allocUnsafeSlow(64 << 10)
+/** Receives the bytes between the blocks of one read. */
+const GAP = Buffer.allocUnsafeSlow(MAX_GAP)
 
 /** The place of a block in a file. A compaction can remove the file at any time. */
-export interface Extent {
+export interface Extent extends Range {
   readonly path: string
-  readonly offset: number
-  readonly length: number
 }
 
 type Indexed = Extent & { readonly index: number }
@@ -37,29 +37,11 @@ export async function* readExtents(
     const file = await open(path, 'r').catch(() => undefined)
     if (file === undefined) continue
     try {
-      for (const run of runsOf(inFile)) yield await readRun(file, run).catch(() => [])
+      for (const run of runsOf(inFile, MAX_RUN)) yield await readRun(file, run).catch(() => [])
     } finally {
       await file.close().catch(() => {})
     }
   }
-}
-
-/** Groups the extents of one file that can share a read. */
-function runsOf(extents: readonly Indexed[]): Indexed[][] {
-  const runs: Indexed[][] = []
-  let start = 0
-  let end = 0
-  for (const extent of extents.toSorted((a, b) => a.offset - b.offset)) {
-    const { offset, length } = extent
-    const run = runs.at(-1)
-    if (run !== undefined && offset - end <= GAP.length && offset + length - start <= MAX_RUN) run.push(extent)
-    else {
-      runs.push([extent])
-      start = offset
-    }
-    end = offset + length
-  }
-  return runs
 }
 
 /** Each block gets a buffer of its own, so that it does not keep the others in memory. */

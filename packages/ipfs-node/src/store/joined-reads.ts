@@ -1,35 +1,10 @@
 import { setImmediate } from 'node:timers'
+import { runsOf } from './runs.ts'
+import type { Range } from './runs.ts'
 
-/** Blocks that lie within this many bytes share a read, because a system call costs more than copying them. */
-const SPAN = 128 << 10
-
-/** Bytes of a file. */
-export interface Range {
-  readonly offset: number
-  readonly length: number
-}
-
-/** Ranges that one system call reads. */
-export interface Run<T> {
-  readonly start: number
-  end: number
-  readonly ranges: T[]
-}
-
-/** Groups the ranges of one file, in the order of their offsets. */
-export function runsOf<T extends Range>(ranges: readonly T[]): Run<T>[] {
-  const runs: Run<T>[] = []
-  for (const range of ranges.toSorted((a, b) => a.offset - b.offset)) {
-    const end = range.offset + range.length
-    const run = runs.at(-1)
-    if (run === undefined || end - run.start > SPAN) runs.push({ start: range.offset, end, ranges: [range] })
-    else {
-      run.end = Math.max(run.end, end)
-      run.ranges.push(range)
-    }
-  }
-  return runs
-}
+/** Maximum bytes of a joined read, and of a block in it. No request is charged for the bytes between the blocks. */
+const MAX_RUN = 256 << 10
+const MAX_BLOCK = 64 << 10
 
 interface Request extends Range {
   resolve(bytes: Buffer | Promise<Buffer>): void
@@ -46,18 +21,20 @@ export class JoinedReads {
   }
 
   read(offset: number, length: number): Promise<Buffer> {
-    if (length > SPAN / 2) return this.#read(offset, length)
+    if (length > MAX_BLOCK) return this.#read(offset, length)
     return new Promise((resolve) => {
       if (this.#requests.push({ offset, length, resolve }) === 1) setImmediate(() => this.#start())
     })
   }
 
   #start(): void {
-    for (const run of runsOf(this.#requests)) void this.#readRun(run)
+    for (const run of runsOf(this.#requests, MAX_RUN)) void this.#readRun(run)
     this.#requests = []
   }
 
-  async #readRun({ start, end, ranges }: Run<Request>): Promise<void> {
+  async #readRun(ranges: readonly Request[]): Promise<void> {
+    const start = ranges[0]?.offset ?? 0
+    const end = ranges.reduce((max, { offset, length }) => Math.max(max, offset + length), start)
     // A bad sector must fail only the blocks on it, so after an error each block is read by itself.
     const joined = ranges.length === 1 ? undefined : await this.#read(start, end - start).catch(() => undefined)
     for (const { offset, length, resolve } of ranges) {
