@@ -18,6 +18,6 @@ it('misses no file operation, because the store makes all through `disk`', async
     const source = await readFile(new URL(name, directory), 'utf8')
     if (/^import (?!type).*'node:fs|\bhandle\.\w+\(/m.test(source)) direct.push(name)
   }
-  // The other one manages the files of LevelDB.
-  expect(direct.sort()).toEqual(['files.ts', 'recover-database.ts'])
+  // The first runs in the peer, which leaves a failed read to the store. The last manages the files of LevelDB.
+  expect(direct.sort()).toEqual(['extents.ts', 'files.ts', 'recover-database.ts'])
 })
