@@ -12,7 +12,7 @@ import { platformAddons } from '../lib/release/program-files.ts'
 
 const LEVEL = lockedPackage('node_modules/classic-level')
 const CRC = lockedPackage('node_modules/@node-rs/crc32-linux-x64-gnu')
-const WITH_WASM = ['undici', '@chainsafe/as-sha256', '@chainsafe/as-chacha20poly1305'].map((name) =>
+const WITH_WASM = ['undici', '@chainsafe/as-sha256', '@chainsafe/as-chacha20poly1305', 'hash-wasm'].map((name) =>
   lockedPackage(`node_modules/${name}`)
 )
 
