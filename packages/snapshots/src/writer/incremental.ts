@@ -188,7 +188,8 @@ export class IncrementalUpload {
     let holders = initial
     const ask = async (cids: Parameters<BlockQuery>[0], recursive?: boolean): Promise<MissingBlocks | undefined> => {
       const { width } = this.#plan
-      const [asked, spare] = [holders.slice(0, width), holders.slice(width)]
+      const asked = holders.slice(0, width)
+      const spare = holders.slice(width)
       const reply = await this.#client.missingBlocks(
         cids,
         { holders: asked, alias: this.#params.alias },
