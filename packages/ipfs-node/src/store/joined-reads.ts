@@ -7,7 +7,7 @@ const MAX_RUN = 256 << 10
 const MAX_BLOCK = 64 << 10
 
 interface Request extends Range {
-  resolve(bytes: Buffer | Promise<Buffer>): void
+  readonly resolve: (bytes: Buffer | Promise<Buffer>) => void
 }
 
 /** Joins the reads of a file that start in one turn of the event loop. Each has the result or the error that it would have by itself. */

@@ -20,7 +20,8 @@ type TypeFields = Pick<TarEntry, 'type' | 'size' | 'linkname'>
  */
 export async function* tarOf(selection: Selection, name: string): AsyncGenerator<Uint8Array, void, void> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({}, {}, BUFFER)
-  const [reader, writer] = [readable.getReader(), writable.getWriter()]
+  const reader = readable.getReader()
+  const writer = writable.getWriter()
   async function add(item: Item, fields: TypeFields, content: AsyncIterable<Uint8Array> | [] = []): Promise<void> {
     for await (const bytes of encodeTarEntry(entryOf(name, item, fields), content)) await writer.write(bytes)
   }

@@ -87,7 +87,7 @@ async function entityLinks(
   // A block that is not UnixFS is an entity by itself.
   const node = await decoding(cid, bytes, parseNode, options).catch(ignoreMalformed)
   if (node?.type === 'file')
-    return range === undefined ? pack(node.links[Symbol.iterator](), bytes.length) : linksInRange(node, range)
+    return range === undefined ? pack(Iterator.from(node.links), bytes.length) : linksInRange(node, range)
   if (node?.type !== 'directory' || node.fanout === undefined) return undefined
   const prefix = shardPrefixLength(node.fanout)
   return pack(
