@@ -14,7 +14,7 @@ const TOOLS = '.tools'
 const KUBO_VERSION = '0.40.1'
 
 /** Full hash of the commit that the gate upgrades from. See docs/dev/releasing.md#the-previous-main. */
-const PREVIOUS_MAIN = 'bb995109c4ea891630a221283c73ed8fc561a2d5'
+const PREVIOUS_MAIN = 'e353678c601c5021edc0d2a4cc3a3c29cd28cc07'
 
 const GO_VERSION = '1.1.6'
 const GO_PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
