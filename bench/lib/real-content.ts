@@ -17,7 +17,7 @@ import { runProgram } from '../../e2e/harness/process.ts'
 import { root } from '../../scripts/lib/project.ts'
 
 const TREE_SOURCE = process.env['IPFS_CLUSTER_BENCH_TREE'] ?? join(root, 'node_modules')
-const FILE_SOURCE = process.env['IPFS_CLUSTER_BENCH_FILE'] ?? process.execPath
+export const FILE_SOURCE = process.env['IPFS_CLUSTER_BENCH_FILE'] ?? process.execPath
 
 /** Bytes of the largest file that counts as small. */
 const MAX_SMALL = 64 << 10
@@ -30,6 +30,7 @@ const PHOTOS = { count: 60, size: 3_000_000 }
 
 /** Fills a new directory. @param count - files of the tree */
 export function copyRealTree(tree: string, count: number): void {
+  mkdirSync(tree, { recursive: true })
   for (const path of spaced(filesBelow(TREE_SOURCE), count)) cpSync(path, join(tree, relative(TREE_SOURCE, path)))
 }
 

@@ -20,8 +20,9 @@ export interface Row {
 
 export function rowsOf(scenario: string, runs: readonly Run[]): Row[] {
   return (runs[0]?.ours ?? []).map((figure) => {
-    const ours = runs.flatMap((run) => run.ours.find(({ name }) => name === figure.name) ?? [])
-    const theirs = runs.flatMap((run) => run.theirs.find(({ name }) => name === figure.name) ?? [])
+    const isSame = ({ name, size }: Figure): boolean => name === figure.name && size === figure.size
+    const ours = runs.flatMap((run) => run.ours.find(isSame) ?? [])
+    const theirs = runs.flatMap((run) => run.theirs.find(isSame) ?? [])
     const ratios = theirs.map(({ value }, i) => (ours[i]?.value ?? Number.NaN) / value)
     return { scenario, ours: withMedian(figure, ours), theirs: theirs[0] && withMedian(theirs[0], theirs), ratios }
   })

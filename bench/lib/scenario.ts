@@ -3,6 +3,10 @@ export interface Figure {
   name: string
   value: number
   unit: string
+  /** In the width table, the factor of the amount of work. */
+  size?: number
+  /** True if it counts in the geometric mean of the width table. */
+  isInMean?: boolean
 }
 
 /** The same figure as one of a group. */
@@ -13,7 +17,18 @@ export function withPrefix(prefix: string, figure: Figure): Figure {
 /** What is measured, and how much of it. */
 export interface Scenario {
   name: string
+  /** True if our peers keep the trash, repair and the audit as `init` sets them. Default: off, as in the Go release. */
+  hasDefaultSafeguards?: boolean
   run(context: ScenarioContext): Promise<Figure[]>
+}
+
+export interface WidthOptions {
+  /** Factors of the amount of work. */
+  sizes: readonly number[]
+  /** Matches the names of the rows to measure. */
+  rows: RegExp
+  /** Whether files come from this machine. Otherwise, they are generated. */
+  isRealContent: boolean
 }
 
 export interface ScenarioContext {
@@ -32,6 +47,8 @@ export interface ScenarioContext {
   usesRestic: boolean
   /** Pins of the scenario `scale`, instead of the number that follows from {@link scale}. */
   pins?: number | undefined
+  /** The part of the width table to measure. */
+  width: WidthOptions
   /** Directory in which scenarios keep generated datastores for later runs. */
   keep?: string | undefined
   /** For the environment of the peers. */

@@ -7,11 +7,11 @@ import { DistantLink } from '../../e2e/harness/distant-link.ts'
 import { startKubo } from '../../e2e/harness/ipfs.ts'
 import type { Kubo } from '../../e2e/harness/ipfs.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
-import type { Peer } from '../../e2e/harness/peer.ts'
+import type { Peer, PeerOptions } from '../../e2e/harness/peer.ts'
 import { childrenOf, cpuSeconds, memory } from './process-cost.ts'
 import type { Figure, ScenarioContext } from './scenario.ts'
 
-const KUBO_BIN = process.env.IPFS_KUBO_BIN
+export const KUBO_BIN = process.env.IPFS_KUBO_BIN
 
 /** Milliseconds between two readings of the memory, each of which takes some CPU time from the peers. */
 const MEMORY_INTERVAL = 500
@@ -24,10 +24,12 @@ export class Stack implements AsyncDisposable {
   readonly #relays: DistantLink[] = []
   readonly #bins: string
   readonly #peerRoundTrip: number
+  readonly #peerOptions: Partial<PeerOptions>
   readonly cluster: TestCluster
 
   /** @param peerRoundTrip - between the cluster peers, in milliseconds */
-  constructor({ bins, env }: ScenarioContext, peerRoundTrip = 0) {
+  constructor({ bins, env }: ScenarioContext, peerRoundTrip = 0, peerOptions: Partial<PeerOptions> = {}) {
+    this.#peerOptions = peerOptions
     this.#peerRoundTrip = peerRoundTrip
     this.#bins = bins
     this.#parts.defer(async () => {
@@ -52,7 +54,7 @@ export class Stack implements AsyncDisposable {
    */
   async add(roundTrip = 0, env: Record<string, string> = {}): Promise<Peer> {
     const kubo = this.#bins === OUR_BINS ? undefined : await this.#startKubo()
-    const peer = await this.cluster.make(this.#bins, { ipfsPort: kubo?.port, env })
+    const peer = await this.cluster.make(this.#bins, { ...this.#peerOptions, ipfsPort: kubo?.port, env })
     await (this.#peerRoundTrip === 0 ? this.cluster.join(peer) : this.#joinDistantly(peer))
     if (kubo !== undefined) this.#kubos.set(peer, kubo)
     await this.#connect(peer, roundTrip)

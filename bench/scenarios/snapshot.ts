@@ -30,19 +30,32 @@ interface Tool {
  */
 export const snapshot: Scenario = {
   name: 'snapshot',
-  async run(context) {
-    if (context.bins !== OUR_BINS) return []
-    using directory = temporaryDirectory()
-    const home = directory.path
-    const content = new RealContent(home, FILES[context.scale])
-    await runClient(home, CTL, ['key', 'add'])
-    await using stack = new Stack(context)
-    const tools = await clusterTools(stack, home)
-    if (context.usesRestic && (await hasRestic())) tools.push(await restic(home))
-    const bench = new Measurements(tools, content, join(home, 'restored'))
-    await bench.run(context)
-    return bench.figures
-  }
+  run: (context) => measure(context, 3, FILES[context.scale], (bench) => bench.run(context))
+}
+
+/** Like restic, one replica writes each byte once. */
+export const photos: Scenario = {
+  name: 'photos',
+  run: (context) => measure(context, 1, 0, (bench) => bench.photos())
+}
+
+async function measure(
+  context: ScenarioContext,
+  replicas: number,
+  files: number,
+  steps: (bench: Measurements) => Promise<void>
+): Promise<Figure[]> {
+  if (context.bins !== OUR_BINS) return []
+  using directory = temporaryDirectory()
+  const home = directory.path
+  const content = new RealContent(home, files)
+  await runClient(home, CTL, ['key', 'add'])
+  await using stack = new Stack(context)
+  const tools = await clusterTools(stack, home, replicas)
+  if (context.usesRestic && (await hasRestic())) tools.push(await restic(home))
+  const bench = new Measurements(tools, content, join(home, 'restored'))
+  await steps(bench)
+  return bench.figures
 }
 
 class Measurements {
@@ -80,8 +93,13 @@ class Measurements {
     if (scale === 'small') return
     await this.#save('file', 'first run')
     await this.#restore('file')
-    content.writePhotos()
+    await this.photos()
+  }
+
+  async photos(): Promise<void> {
+    this.#content.writePhotos()
     await this.#save('photos', 'first run')
+    await this.#restore('photos')
   }
 
   async #save(kind: keyof RealContent['paths'], step: string): Promise<void> {
@@ -109,13 +127,13 @@ class Measurements {
   }
 }
 
-async function clusterTools(stack: Stack, home: string): Promise<Tool[]> {
-  for (let i = 0; i < 3; i++) await stack.add()
+async function clusterTools(stack: Stack, home: string, replicas: number): Promise<Tool[]> {
+  for (let i = 0; i < replicas; i++) await stack.add()
   await stack.cluster.settled()
   const peer = stack.cluster.at(0)
   const measureCtl = (...words: string[]): Promise<ClientRun> =>
     runClient(home, CTL, ['--host', `/ip4/127.0.0.1/tcp/${peer.restPort}`, ...words])
-  const job = ['add', '--archive', '--rmin', '3', '--rmax', '3', '--wait', '-Q']
+  const job = ['add', '--archive', `--rmin=${replicas}`, `--rmax=${replicas}`, '--wait', '-Q']
   return ['plain', 'encrypted'].map((name) => ({
     name,
     save: (history, source) =>

@@ -38,6 +38,8 @@ export interface PeerOptions {
   host?: string
   /** True if the APIs require credentials as `init` decides. Default: they are open, except in production. */
   hasDefaultAccess?: boolean
+  /** True if repair, the trash and the audit are as `init` decides. Default: {@link SAFEGUARDS}. */
+  hasDefaultSafeguards?: boolean
   /** Additional arguments for `init`. */
   init?: readonly string[]
 }
@@ -101,7 +103,7 @@ export class Peer {
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: tcp(proxy),
       CLUSTER_IPFSPROXY_NODEMULTIADDRESS: ipfs,
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs,
-      ...((options.bins ?? OUR_BINS) === OUR_BINS && SAFEGUARDS),
+      ...((options.bins ?? OUR_BINS) === OUR_BINS && !options.hasDefaultSafeguards && SAFEGUARDS),
       ...(!options.hasDefaultAccess && OPEN_APIS),
       ...(options.ipfsPort === undefined && {
         // Free space does not depend on the machine.

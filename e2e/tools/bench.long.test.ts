@@ -13,7 +13,7 @@ interface Results {
 }
 
 /** One for each kind of peers that are measured. All others run weekly. */
-const SCENARIOS = ['ctl-start', 'pins', 'raft', 'adds']
+const SCENARIOS = ['ctl-start', 'pins', 'raft', 'adds', 'width-start', 'width-pinset']
 
 // It must run; figures of a machine that runs tests tell nothing.
 it('benchmark scenarios produce results', async () => {
@@ -50,7 +50,7 @@ it('the benchmark compares the embedded nodes of two commits', async () => {
 }, 900_000)
 
 it('the benchmark does not save a comparison of commits as the published results', async () => {
-  const file = join(BENCH, '../results/go.json')
+  const file = join(BENCH, '../results/width.json')
   const { code, stderr } = await runProgram(process.execPath, [
     ...NODE_ARGS,
     '--against-commit',

@@ -2,47 +2,41 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './project.ts'
+import { figureTable, formatNumber as format, median, widthMean, widthTable } from './width-table.ts'
+import type { ResultRow } from './width-table.ts'
 
-const RESULTS = 'bench/results/go.json'
+const WIDTH_RESULTS = 'bench/results/width.json'
 const COMMAND_RESULTS = 'bench/results/commands.json'
 const CONTENT_RESULTS = 'bench/results/content.json'
-const WAN_RESULTS = 'bench/results/wan.json'
 const RATE_RESULTS = 'bench/results/pin-rates.json'
-const TENANT_RESULTS = 'bench/results/tenants.json'
-const SNAPSHOT_RESULTS = 'bench/results/snapshot.json'
+const OWN_RESULTS = 'bench/results/own.json'
 
-/** A row of the file that `npm run bench -- --json` writes. */
-interface Row {
-  scenario: string
-  ours: { name: string; value: number; unit: string }
-  theirs?: { value: number }
-  /** Ours divided by Go's, for each run. */
-  ratios: number[]
-}
-
-/** `rate`: higher is better. `delay`: the ratio is Go's time to ours. `cost`: the target is an upper limit. */
-type Kind = 'rate' | 'delay' | 'cost'
-
-const FIGURES: readonly (readonly [label: string, scenario: string, figure: string, kind: Kind, target?: number])[] = [
-  ['List 200,000 pins', 'state', '200000 pins: GET /allocations', 'rate', 10],
-  [
-    'List them while they are being pinned',
-    'recovery',
-    '200000 pins: GET /allocations once pinning has begun',
-    'rate',
-    3
-  ],
-  ['Status of 20,000 pins on three peers', 'status', '20000 pins on 3 peers: GET /pins', 'rate', 4],
-  ['Import 200,000 pins', 'state', '200000 pins: import', 'rate', 4],
-  ['Export 200,000 pins', 'state', '200000 pins: export', 'rate', 4],
-  ['Replicate 1,000 new pins to three peers', 'cluster', '1000 pins on all of 3 peers', 'delay', 20],
-  ['Add 512 MiB', 'adds', 'a large file', 'rate', 1.2],
-  ['Add 2,000 small files', 'adds', '2000 files of 2 KiB', 'rate', 1],
-  ['Peak memory during the adds', 'adds', 'peak memory of the peer', 'cost', 1],
-  ['Memory after listing 200,000 pins', 'state', '200000 pins: memory after the lists', 'cost', 1.2],
-  ['CPU time of ctl id', 'ctl-start', 'CPU of ctl id', 'cost'],
-  ['CPU time of ctl pin add', 'ctl-start', 'CPU of ctl pin add --no-status', 'cost']
+/** The label, the row of the width table and its size, and the upper limit for our time relative to Go's. */
+const COMMANDS: readonly (readonly [label: string, row: string, size: number, target?: number])[] = [
+  ['`pin ls`, 30,000 pins', 'ctl pin ls', 10, 0.4],
+  ['`status`, 3,000 pins', 'ctl status', 1, 1],
+  ['`status`, 30,000 pins', 'ctl status', 10, 0.4],
+  ['`recover`, 30,000 pins', 'ctl recover', 10, 0.8],
+  ['`pin ls` through the proxy, 30,000 pins', 'proxy POST /pin/ls', 10, 0.5],
+  ['Pinning Service API, 1,000 of 3,000 pins', 'pinsvc GET /pins?limit=1000', 1, 0.5],
+  ['`list` of a follower, 30,000 pins', 'follow list', 10, 1],
+  ['`state import`, 30,000 pins', 'service state import', 10],
+  ['Two peers join and pin 30,000', 'service daemon: two peers join and pin all', 10],
+  ['`add`, a file of 60 MiB', 'ctl add: file', 10],
+  ['`add -r`, 4,000 files', 'ctl add -r: tree', 10],
+  ['`get`, a file of 60 MiB', 'ctl get: file', 10, 1.3],
+  ['`get`, 4,000 files', 'ctl get: tree', 10, 1],
+  ['TAR from the gateway, 4,000 files', 'gateway TAR: tree', 10, 1],
+  ['CAR from the gateway, 4,000 files', 'gateway CAR: tree', 10, 1],
+  ['`refs -r` through the proxy, 4,000 files', 'proxy POST /refs -r: tree', 10, 1],
+  ['`ls`, 8,000 entries', 'ctl ls: flat directory', 10, 1.5],
+  ['`pin verify` through the proxy', 'proxy POST /pin/verify', 10, 1],
+  ['Start of a lone peer with its node', 'service daemon: second start, until ready', 1],
+  ['`id`', 'ctl id', 1]
 ]
+
+/** Upper limit for the geometric mean of the slow rows of the width table. */
+const MEAN_TARGET = 0.75
 
 /** Upper limits for our time, relative to Go's. */
 const TIME_TARGETS: Readonly<Record<string, number>> = {
@@ -56,53 +50,20 @@ const TIME_TARGETS: Readonly<Record<string, number>> = {
 /** Upper limit for the latency under attack, relative to that of an idle cluster. */
 const TENANT_TARGET = 5
 
-function read(path: string): { date: string; machine: { cpu: string; cores: number }; rows: Row[] } {
-  const file = JSON.parse(readFileSync(join(root, path), 'utf8')) as ReturnType<typeof read>
+interface Results {
+  date: string
+  machine: { cpu: string; cores: number; node: string; bun: string; kubo: string }
+  rows: ResultRow[]
+}
+
+function read(path: string): Results {
+  const file = JSON.parse(readFileSync(join(root, path), 'utf8')) as Results
   if ('againstCommit' in file)
     throw new Error(`${path} compares two commits: run its scenarios without --against-commit`)
   return file
 }
 
-const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN
-
-const { date, machine, rows } = read(RESULTS)
-
-const results = FIGURES.map(([label, scenario, figure, kind, target]) => {
-  const row = rows.find((each) => each.scenario === scenario && each.ours.name === figure)
-  if (row?.theirs === undefined)
-    throw new Error(`${RESULTS} lacks "${figure}": run the scenario ${scenario} with --against`)
-  const ratios = row.ratios.map((ratio) => (kind === 'delay' ? 1 / ratio : ratio))
-  const ratio = median(ratios)
-  const isCost = kind === 'cost'
-  return {
-    ...row,
-    theirs: row.theirs,
-    label,
-    target,
-    ratios,
-    ratio,
-    isCost,
-    isMet: target === undefined || (isCost ? ratio <= target : ratio >= target)
-  }
-})
-
-const format = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
-
-function table(ofCosts: boolean): string {
-  const lines = results
-    .filter(({ isCost }) => isCost === ofCosts)
-    .map(({ label, ours, theirs, target, ratio, ratios, isMet }) => {
-      const range = `${format(Math.min(...ratios))} to ${format(Math.max(...ratios))}`
-      const unit = ours.unit.replace('1/s', 'per second')
-      const cells = [label, format(ours.value), format(theirs.value), unit, `${format(ratio)}x`, range]
-      return `| ${cells.join(' | ')} | ${target === undefined ? 'None' : `${target}x`}${isMet ? '' : ', **missed**'} |`
-    })
-  return [
-    '| Measurement | This project | Go | Unit | Ratio | Range | Target |',
-    '|---|--:|--:|---|--:|---|---|',
-    ...lines
-  ].join('\n')
-}
+const { date, machine, rows: width } = read(WIDTH_RESULTS)
 
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 const times = (ratio: number): string => `${ratio.toFixed(2)}x`
@@ -111,18 +72,41 @@ function limitOf(ratio: number, limit: number | undefined): string {
   return limit === undefined ? 'None' : `${limit}x${ratio <= limit ? '' : ', **missed**'}`
 }
 
-/** @param header - the first column is text, and the others are numbers */
-function figureTable(header: readonly string[], lines: readonly string[][]): string {
-  const rule = header.map((_, i) => (i === 0 ? '---' : '--:'))
-  return [header, rule, ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
-}
-
-function finder(all: readonly Row[]): (name: string) => Row {
-  return (name) => {
-    const row = all.find(({ ours }) => ours.name === name)
+function finder(all: readonly ResultRow[]): (name: string, size?: number) => ResultRow {
+  return (name, size) => {
+    const row = all.find(({ ours }) => ours.name === name && ours.size === size)
     if (row === undefined) throw new Error(`bench/results lacks "${name}": run its scenario with --json`)
     return row
   }
+}
+
+const everyday = COMMANDS.map(([label, name, size, target]) => {
+  const { ours, theirs, ratios } = finder(width)(name, size)
+  return { label, ours: ours.value, theirs: theirs?.value ?? NaN, ratio: median(ratios), target }
+})
+
+function everydayTable(): string {
+  const lines = everyday.map(({ label, ours, theirs, ratio, target }) => [
+    label,
+    ...[ours, theirs].map((value) => `${format(value / 1000)} s`),
+    times(ratio),
+    limitOf(ratio, target)
+  ])
+  return figureTable(['Command', 'This project', 'Go and Kubo', 'Ratio', 'Target'], lines)
+}
+
+function meanSentence(): string {
+  const { count, slower, mean } = widthMean(width)
+  const verdict = mean <= MEAN_TARGET ? 'meets' : '**misses**'
+  return `Over the ${count} [slow operations](#all-operations) that both have, the geometric mean is **${times(mean)}**, which ${verdict} the target
+of ${MEAN_TARGET}x. This project is slower in ${slower} of them.`
+}
+
+function widthOf(scenario: string): string {
+  return widthTable(
+    width.filter((row) => row.scenario === scenario),
+    'Go'
+  )
 }
 
 const commands = read(COMMAND_RESULTS)
@@ -147,9 +131,7 @@ function commandTable(): string {
 }
 
 /** Has three rows for each step: its time, its CPU time and its peak memory. */
-const content = read(CONTENT_RESULTS)
-const wan = read(WAN_RESULTS)
-const contentRows = [...content.rows, ...wan.rows]
+const contentRows = read(CONTENT_RESULTS).rows
 const contentRow = finder(contentRows)
 
 function contentTable(): string {
@@ -179,7 +161,7 @@ function rateTable(): string {
 }
 
 function tenantTable(): string {
-  const { rows: all } = read(TENANT_RESULTS)
+  const { rows: all } = read(OWN_RESULTS)
   const lines = all.flatMap(({ ours: { name, value: idle } }) => {
     const step = /^(.*), idle$/.exec(name)?.[1]
     if (step === undefined) return []
@@ -200,18 +182,23 @@ const SNAPSHOT_FIGURES = [
   ['TAR archive, one file grown: stored', 'tar, second run', ': stored'],
   ['Large program: first run', 'file, first run', ''],
   ['Large program: restore', 'file, restore', ''],
-  ['172 MiB of photos: first run', 'photos, first run', '']
+  ['172 MiB of photos: first run', 'photos, first run', ''],
+  ['172 MiB of photos: restore', 'photos, restore', ''],
+  ['The photos with one replica: first run', 'photos, first run', '', 'photos'],
+  ['The photos with one replica: restore', 'photos, restore', '', 'photos']
 ]
 
-function snapshotFigure(name: string): string {
-  const row = read(SNAPSHOT_RESULTS).rows.find(({ ours }) => ours.name === name)
-  if (row === undefined) throw new Error(`${SNAPSHOT_RESULTS} has no figure "${name}"`)
-  return `${format(row.ours.value)} ${row.ours.unit}`
+function snapshotFigure(name: string, scenario?: string): string {
+  const rows = read(OWN_RESULTS).rows.filter((row) => scenario === undefined || row.scenario === scenario)
+  const { ours } = finder(rows)(name)
+  return `${format(ours.value)} ${ours.unit}`
 }
 
 function snapshotTable(): string {
-  const lines = SNAPSHOT_FIGURES.map(([label, step, suffix]) => {
-    const figures = ['encrypted', 'plain', 'restic'].map((tool) => snapshotFigure(`${step}, ${tool}${suffix}`))
+  const lines = SNAPSHOT_FIGURES.map(([label, step, suffix, scenario]) => {
+    const figures = ['encrypted', 'plain', 'restic'].map((tool) =>
+      snapshotFigure(`${step}, ${tool}${suffix}`, scenario)
+    )
     return `| ${[label, ...figures].join(' | ')} |`
   })
   return ['| Snapshot | Encrypted | Plain | restic |', '|---|--:|--:|--:|', ...lines].join('\n')
@@ -222,42 +209,41 @@ export function performancePage(): string {
 
 <!-- Generated from bench/results by npm run docs. The text is in scripts/lib/performance-page.ts. -->
 
-Compare this project with the Go release v1.1.6 on the operations that users wait for. Both ran with their default settings, in
-turn, on one machine (${machine.cpu}, ${machine.cores} cores) over loopback. Unless noted, each figure is the median of three runs.
-Absolute figures vary on a shared machine, so compare the ratios.
+Compare this project with the Go release v1.1.6 and Kubo ${machine.kubo} on the operations that users wait for. The peers and their embedded
+nodes ran on Node.js ${machine.node.slice(1)}, and \`ipfs-cluster-ctl\` was the executable that Bun ${machine.bun} compiles. Both sides ran in turn on one
+machine (${machine.cpu}, ${machine.cores} cores), over loopback, on ${date.slice(0, 10)}.
+
+**A ratio is our time divided by theirs, so lower is better.** Absolute figures vary on a shared machine, so compare the ratios.
 
 ## Everyday commands
 
-Each peer has a real IPFS node: the embedded one, or Kubo for the Go release. The commands run on three peers, from the start of the
-process to its end. Memory is the proportional set size (PSS) of a program with its node, alone on its host. A lower ratio is better.
+Both sides have their default settings, and each figure is the median of three runs. A command is timed from the start of its process
+to its end, on three peers. An upload ends when all three IPFS nodes have the pin. The Go release reads no content, so Kubo's \`ipfs get\`
+and \`ipfs ls\` stand in for ours.
+
+![Time relative to the Go release, as in the following table](images/performance.svg)
+
+${everydayTable()}
+
+${meanSentence()}
+
+Short commands and single requests take longer than Go's, because the runtime takes longer to start and to compile them. They have no targets.
+
+## Single pins and idle memory
+
+Each of three peers has a real IPFS node. Memory is the proportional set size (PSS) of a program with its node, alone on its host.
 
 ${commandTable()}
 
 Go's \`pin add\` sleeps for a second before it reads the status, so \`--no-status\` shows the cost of the request alone. For the follower,
-both clusters set \`rebroadcast_interval\` to two seconds. With the default, a Go follower can wait a minute for its first pin. The
-figures are from one run on ${commands.date.slice(0, 10)}, which repeated each command 15 times.
-
-## Speed
-
-Here and in the next section, adds went to Kubo, and the other measurements used a mock IPFS node, on ${date.slice(0, 10)}.
-A higher ratio is better. Go's optional CRDT batching was off. It raises Go's pin rate and shortens its replication time, but
-acknowledges pins before they are stored.
-
-![Speed relative to the Go release, as in the following table](images/performance.svg)
-
-${table(false)}
-
-## Resource use
-
-A lower ratio is better, and the target is an upper limit.
-
-${table(true)}
+both clusters set \`rebroadcast_interval\` to two seconds. With the default, a Go follower can wait a minute for its first pin.
+Each command ran 15 times. From here to [All operations](#all-operations), the figures are from one run, and can vary by 20%.
 
 ## Pin rates
 
 These rates are against a mock IPFS node, so they have no targets. They are pins per second, ours and then Go's, until the API has acknowledged them and until all IPFS nodes have them. A new
 process is measured for its first 1,000 pins, and a warm one after 5,000. Here and below, Go's CRDT batching was on, so it
-acknowledged pins before it had stored them. A lower ratio is better.
+acknowledged pins before it had stored them.
 
 ${rateTable()}
 
@@ -269,7 +255,6 @@ PSS of the busiest peer with its node. On one machine, the Go programs share mos
 
 ${contentTable()}
 
-The figures are medians of three runs on ${content.date.slice(0, 10)}, or on ${wan.date.slice(0, 10)} for the file at 80 ms. They are from two shared cores without SHA instructions, and can vary by 20%.
 The embedded node syncs blocks to disk and checks a checksum on every read, which Kubo does not by default. No node announced
 content. TCP relays added the 80 ms between the nodes, and for a single large file also between the peers.
 
@@ -283,7 +268,7 @@ ${tenantTable()}
 ## Snapshots
 
 A job adds real content to an alias: ${snapshotFigure('tree')} of scripts and libraries, and a program of ${snapshotFigure('file')}. The cluster keeps
-three replicas, and restic 0.18 one local repository. All share the same cores. Stored bytes are for each replica.
+three replicas unless noted, and restic 0.18 one local repository. All share the same cores. Stored bytes are for each replica.
 
 ${snapshotTable()}
 
@@ -292,6 +277,35 @@ ${snapshotFigure('home line, restore, restic')}. A job without its cache takes $
 
 Plain snapshots are not compressed, so that any IPFS client can read them.
 Reading one file of an encrypted directory of a million fetches ${snapshotFigure('get of one file among 1000000: fetched')}.
+
+## All operations
+
+Each feature runs through each interface, at one size and at ten times that size. The worst ratio comes first. _Growth_ is our time at the
+large size divided by that at the small one, and † marks the rows of the geometric mean. Empty cells are features that Go and Kubo lack.
+Each figure is the median of three runs, and a run repeats a short operation up to five times.
+
+### Start and short commands
+
+${widthOf('width-start')}
+
+### Pinset
+
+Size 1 is 3,000 pins, on three peers and a follower. Their IPFS nodes are mocks, and \`rebroadcast_interval\` is two seconds.
+Go's \`list\` of a stopped follower prints nothing with its default datastore.
+
+${widthOf('width-pinset')}
+
+### Content
+
+Size 1 is a file of 6 MiB, a tree of 400 files of 2 kB, and a flat directory of 800 tiny files, each with three replicas.
+
+${widthOf('width-content')}
+
+### Aliases and snapshots
+
+Size 1 is a site with 40 versions, and a snapshot of 500 files, each with three replicas. rclone reads from \`alias serve\`.
+
+${widthOf('width-aliases')}
 
 ## Targets
 
@@ -306,16 +320,12 @@ the path of Kubo. Go peers search the local network for gateways, so use a netwo
 <!-- not run: needs the Go release, and takes a long time -->
 
 \`\`\`sh
+npm run bench -- --against DIR --runs 3 --json ${WIDTH_RESULTS} width
 npm run bench -- --against DIR --json ${COMMAND_RESULTS} commands follower
-npm run bench -- --against DIR --runs 3 --json ${RESULTS} \\
-  ${[...new Set(results.map(({ scenario }) => scenario))].join(' ')}
-for scenario in pin-rates content wan; do
-  npm run bench -- --against DIR --runs 3 --json bench/results/$scenario.json \\
-    --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
-    --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms $scenario
-done
-npm run bench -- --runs 3 --json ${TENANT_RESULTS} tenants
-npm run bench -- --runs 3 --json ${SNAPSHOT_RESULTS} snapshot distance one-file
+batching='--against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms'
+npm run bench -- --against DIR $batching --json ${RATE_RESULTS} pin-rates
+npm run bench -- --against DIR $batching --published --json ${CONTENT_RESULTS} content wan
+npm run bench -- --json ${OWN_RESULTS} tenants snapshot photos distance one-file
 npm run docs
 \`\`\`
 
@@ -324,31 +334,31 @@ See [bench/README.md](../bench/README.md) for all options and scenarios, and [li
 `
 }
 
-/** Bars of the speed ratios as SVG. The scale is logarithmic, since they span two orders of magnitude. */
+/** Bars of the time ratios as SVG. The scale is logarithmic, so that half and twice the time look alike. */
 export function performanceChart(): string {
-  const speeds = results.filter(({ isCost }) => !isCost).sort((a, b) => b.ratio - a.ratio)
+  const commands = everyday.toSorted((a, b) => a.ratio - b.ratio)
   const top = 48
   const rowHeight = 26
-  const origin = 330
-  const decade = 160
-  const bottom = top + speeds.length * rowHeight
+  const origin = 570
+  const decade = 180
+  const bottom = top + commands.length * rowHeight
   const xOf = (ratio: number): number => Math.round(origin + decade * Math.log10(ratio))
-  const grid = [1, 10, 100].flatMap((ratio) => [
+  const grid = [0.1, 0.25, 0.5, 1, 2, 4].flatMap((ratio) => [
     `<path d="M${xOf(ratio)} ${top - 6}V${bottom}" stroke="#d0d7de"/>`,
     `<text x="${xOf(ratio)}" y="${bottom + 18}" text-anchor="middle">${ratio === 1 ? 'Go' : `${ratio}x`}</text>`
   ])
-  const bars = speeds.flatMap(({ label, ratio }, index) => {
+  const bars = commands.flatMap(({ label, ratio }, index) => {
     const y = top + index * rowHeight
     return [
-      `<text x="16" y="${y + 14}">${label}</text>`,
-      `<path d="M${origin} ${y}H${xOf(ratio)}v18H${origin}z" fill="${ratio < 1 ? '#bc4c00' : '#0b7285'}"/>`,
-      `<text x="${Math.max(origin, xOf(ratio)) + 6}" y="${y + 14}">${format(ratio)}x</text>`
+      `<text x="16" y="${y + 14}">${label.replaceAll('`', '')}</text>`,
+      `<path d="M${origin} ${y}H${xOf(ratio)}v18H${origin}z" fill="${ratio > 1 ? '#bc4c00' : '#0b7285'}"/>`,
+      `<text x="${Math.max(origin, xOf(ratio)) + 6}" y="${y + 14}">${times(ratio)}</text>`
     ]
   })
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="760" height="${bottom + 32}" viewBox="0 0 760 ${bottom + 32}" font-family="sans-serif" font-size="13" fill="#1f2328">`,
     '<rect width="100%" height="100%" rx="6" fill="#fff"/>',
-    '<text x="16" y="26" font-weight="bold">Speed relative to the Go release (logarithmic scale)</text>',
+    '<text x="16" y="26" font-weight="bold">Time relative to Go with Kubo (logarithmic scale, lower is better)</text>',
     ...grid,
     ...bars,
     '</svg>\n'
