@@ -232,8 +232,8 @@ class PinsetRows implements AsyncDisposable {
     const file = join(this.#directory, 'export.json')
     await watch.row('service state export', () => succeed(peer.service(['state', 'export', '-f', file])), SLOW)
     await watch.step('service daemon: restart, until REST answers', () => peer.start('rest'))
-    // A peer that is killed leaves no profile.
-    await Promise.all(this.#cluster.peers.map((each) => each.stop()))
+    // A peer that is killed leaves no profile. A Go peer can hang if it is stopped before it is ready.
+    if (watch.isOurs) await Promise.all(this.#cluster.peers.map((each) => each.stop()))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
