@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { damage } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { form, lines, pseudoRandom, startNode, trailersOf, until } from '@ipfs-cluster/testing/ipfs-node/support'
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
+import { Blocks } from '../src/dag/blocks.ts'
 
 const CONTENT = pseudoRandom(1_000_000)
 
@@ -31,6 +32,33 @@ async function isListed({ post }: TestNode, cid: string): Promise<boolean> {
   expect(Object.hasOwn(Keys, cid)).toBe(status === 200)
   return status === 200
 }
+
+describe('pin/verify of pins that share a file', () => {
+  const VERSIONS = 5
+
+  async function addVersions({ post }: TestNode): Promise<void> {
+    for (let i = 0; i < VERSIONS; i++)
+      await lines(await post('add?wrap-with-directory=true', { body: form({ [`name-${i}`]: CONTENT }) }))
+  }
+
+  it('reads each block once', async () => {
+    const node = await startNode()
+    await addVersions(node)
+    using get = jest.spyOn(Blocks.prototype, 'get')
+    expect(await lines(await node.post('pin/verify?verbose=true'))).toHaveLength(VERSIONS)
+    const cids = get.mock.calls.map(([cid]) => cid.toString())
+    expect(cids.length).toBeGreaterThan(VERSIONS)
+    expect(cids).toEqual([...new Set(cids)])
+  })
+
+  it('reports its damage for each pin', async () => {
+    const node = await startNode()
+    await addVersions(node)
+    await damageContent(node)
+    const damaged = { Cid: expect.any(String), BadNodes: [expect.anything()] }
+    expect(await lines(await node.post('pin/verify'))).toEqual(Array.from({ length: VERSIONS }, () => damaged))
+  })
+})
 
 describe('a node with a damaged block', () => {
   it('never serves the damaged bytes, and does not list the pin until its content is added again', async () => {

@@ -149,12 +149,15 @@ export const pinVerify: Command = {
     const verbose = options.bool('verbose') === true
     const quiet = options.bool('quiet') === true
     if (verbose && quiet) throw new KuboError('the --verbose and --quiet options can not be used at the same time')
+    // Versions share most of their blocks. The set has only blocks of intact pins, so damage is reported for each pin.
+    let seen = new FingerprintSet()
     for await (const { cid } of node.pins.list('recursive')) {
       read.signal?.throwIfAborted()
       const bad: { Cid: string; Err: string }[] = []
       const onMissing = (missing: CID, err: unknown): void =>
         void bad.push({ Cid: encode(missing), Err: messageOf(err) })
-      await walk(node.blocks, cid, { signal: read.signal, offline: true, readLeaves: true, onMissing })
+      await walk(node.blocks, cid, { signal: read.signal, offline: true, readLeaves: true, seen, onMissing })
+      if (bad.length > 0) seen = new FingerprintSet()
       if (bad.length > 0) await reply.emit({ Cid: encode(cid), ...(quiet ? {} : { BadNodes: bad }) })
       else if (verbose) await reply.emit({ Cid: encode(cid), Ok: true })
     }
