@@ -39,8 +39,10 @@ export const widthPinset: Scenario = {
       await rows.fill()
       await rows.commands()
       await rows.requests()
-      await rows.follower()
       await rows.changes()
+      // Comes later, because a stopped follower delays the status of the pins that are allocated to it.
+      await rows.follower()
+      await rows.bulkChanges()
       await rows.restart()
     }
     return watch.figures
@@ -166,21 +168,22 @@ class PinsetRows implements AsyncDisposable {
     await using publisher = await Publisher.start(join(this.#directory, 'published'))
     const url = publisher.publish('service.json', templateOf(this.#peer))
     const node = await this.#mock()
+    const everywhere = (await ctl(this.#peer, 'pin ls')).match(/Repl\. Factor: -1/g)?.length ?? 0
     const follower = new Follower({ directory: this.#directory, bins: this.#bins, ipfsPort: node.port })
     this.#parts.defer(() => follower.dispose())
     await succeed(follower.command('init', url))
     await watch.step('follow run: until the node has all pins', async () => {
       await follower.run()
-      await poll(() => node.pinned === this.#cids.length)
+      await poll(() => node.pinned >= everywhere)
     })
     const peers = watch.cpu
     watch.cpu = () => peers() + cpuOf([follower.program])
     const list = (count: number) => () => expectLines(succeed(follower.command('list')), count)
-    await watch.row('follow list', list(this.#cids.length), SLOW)
+    await watch.row('follow list', list(everywhere), SLOW)
     await follower.stop()
     watch.cpu = peers
     // The Go release cannot read its default datastore here, and prints nothing.
-    await watch.row('follow list: stopped', list(watch.isOurs ? this.#cids.length : 0), SLOW)
+    await watch.row('follow list: stopped', list(watch.isOurs ? everywhere : 0), SLOW)
   }
 
   async changes(): Promise<void> {
@@ -208,6 +211,10 @@ class PinsetRows implements AsyncDisposable {
     ])
       await watch.row(`ctl ${command}`, () => ctl(this.#peer, this.#fill(command)))
     await watch.row('ctl pin set --name x OLD', () => ctl(this.#peer, this.#fill('pin set --name x OLD')), OURS)
+  }
+
+  async bulkChanges(): Promise<void> {
+    const watch = this.#watch
     const once = { ...OURS, isOnce: true }
     const list = [...cidTexts('list', this.#cids.length / 10)].join('\n')
     await watch.row(
