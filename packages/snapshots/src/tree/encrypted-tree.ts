@@ -20,7 +20,7 @@ import type {
 import { bytesOf } from './pieces.ts'
 import type { Wanted } from './pieces.ts'
 import { restorePieces } from './piece-restore.ts'
-import type { ReadCache } from './read-cache.ts'
+import { ReadCache } from './read-cache.ts'
 import { RowRestore, verified } from './row-restore.ts'
 import { MIN_JOURNALED } from './sink.ts'
 import type { Sink } from './sink.ts'
@@ -44,7 +44,11 @@ export class EncryptedTree implements Tree {
     return this.directory.protection
   }
 
-  async find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined> {
+  async find(
+    steps: readonly string[],
+    signal: AbortSignal,
+    cache: ReadCache = new ReadCache()
+  ): Promise<Resource | undefined> {
     const found = await this.directory.lookUp(steps)
     if (found === undefined || found.row.type === 'symlink') return undefined
     const { row } = found

@@ -89,9 +89,10 @@ export interface Tree {
    * Opens an entry for random access.
    *
    * @param signal - also aborts later reads from the returned resource
+   * @param cache - pass the same one to each call to read many entries. By default, nothing is kept
    * @returns undefined if the path does not exist, and for a symbolic link
    */
-  find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined>
+  find(steps: readonly string[], signal: AbortSignal, cache?: ReadCache): Promise<Resource | undefined>
   /** Describes the entries of a directory, or else the entry itself. */
   list(steps: readonly string[], options?: Pick<ListingOptions, 'lazyCids'>): AsyncIterable<FileInfo>
   /** @param options - with `archive`, an entry that is taken out of a private root keeps its mode */

@@ -11,7 +11,7 @@ import type { Difference, Protection, Resource, Selection, Tree, TreeOptions } f
 import { PlainBrowser } from './plain-browser.ts'
 import { plainDifferences } from './plain-diff.ts'
 import { PlainRestore } from './plain-restore.ts'
-import type { ReadCache } from './read-cache.ts'
+import { ReadCache } from './read-cache.ts'
 import { MIN_JOURNALED } from './sink.ts'
 import type { FileItem, Sink } from './sink.ts'
 
@@ -42,7 +42,11 @@ export class PlainTree implements Tree {
     return this.#protection
   }
 
-  async find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined> {
+  async find(
+    steps: readonly string[],
+    signal: AbortSignal,
+    cache: ReadCache = new ReadCache()
+  ): Promise<Resource | undefined> {
     const { fileKeys: keys, onWarning } = this.#options
     const file = await new PlainBrowser(this.#download, cache, onWarning).find(steps, signal)
     if (file?.type !== 'file') return file
