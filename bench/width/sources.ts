@@ -89,7 +89,8 @@ export class Sources implements Disposable {
 
   #fill(directory: string, files: number, size: number): void {
     mkdirSync(directory, { recursive: true })
-    for (let i = 0; i < files; i++) writeFileSync(join(directory, fileName(i)), noise(this.#serial++, size / 2).toHex())
+    for (let i = 0; i < files; i++)
+      writeFileSync(join(directory, fileName(i)), Buffer.from(noise(this.#serial++, size / 2)).toString('hex'))
   }
 }
 
