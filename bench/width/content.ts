@@ -77,7 +77,8 @@ class ContentRows {
   }
 
   async uploads(): Promise<Roots> {
-    const [watch, sources] = [this.#watch, this.#sources]
+    const watch = this.#watch
+    const sources = this.#sources
     for (const command of ['add', 'add --wait'])
       await watch.row(`ctl ${command}: 1 kB`, () => ctl(this.#peer, `${command} -Q ${sources.file(1000)}`))
     const file = sources.file(this.#amount('file'))
@@ -188,7 +189,8 @@ class ContentRows {
   async erasureCoded(): Promise<void> {
     const watch = this.#watch
     for (const kind of ['file', 'tree'] as const) {
-      const [adding, getting] = [`ctl add, coded 2+1: ${kind}`, `ctl get, coded 2+1: ${kind}`]
+      const adding = `ctl add, coded 2+1: ${kind}`
+      const getting = `ctl get, coded 2+1: ${kind}`
       if (!watch.isOurs || !watch.wants(adding, getting)) continue
       const command = `add -r -Q --wait --data-shards 2 --parity-shards 1 ${this.#sources[kind](this.#amount(kind))}`
       const cid = await watch.step(adding, () => ctl(this.#peer, command))

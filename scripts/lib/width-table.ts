@@ -31,7 +31,8 @@ export function widthTable(rows: readonly ResultRow[], them: string): string {
   const lines = [...Map.groupBy(rows, ({ ours }) => ours.name)]
     .toSorted(([, a], [, b]) => worst(b) - worst(a))
     .map(([name, line]) => {
-      const [first, last] = [line[0]?.ours, line.at(-1)?.ours]
+      const first = line[0]?.ours
+      const last = line.at(-1)?.ours
       const cells = sizes.flatMap((size) =>
         cellsOf(
           line.find(({ ours }) => ours.size === size),
