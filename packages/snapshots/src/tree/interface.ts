@@ -3,31 +3,16 @@ import type { ListingOptions } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
+import type { Member, Properties } from './member.ts'
 import type { ReadCache } from './read-cache.ts'
 import type { Sink } from './sink.ts'
+
+export type { Member, Properties }
 
 /** A range of byte positions in a file. Both ends are inclusive. */
 export interface ByteRange {
   readonly first: number
   readonly last: number
-}
-
-/** The description of a file, a directory or a symbolic link. */
-export interface Properties {
-  readonly type: 'file' | 'directory' | 'symlink'
-  /** The size of a file in bytes. Absent if its first block cannot be read. */
-  readonly size?: number | undefined
-  /** Absent if no time is stored. */
-  readonly modified?: Date | undefined
-  /** Identifies the bytes of a file. Letters and digits only. */
-  readonly tag?: string | undefined
-  /** The target of a symbolic link. */
-  readonly target?: string | undefined
-}
-
-export interface Member extends Properties {
-  /** A name that has passed `isFileName`. See `nameFromBytes`. */
-  readonly name: string
 }
 
 export interface Collection extends Properties {

@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache'
-import type { Member } from './interface.ts'
+import type { Member } from './member.ts'
 
 /** The bytes of memory for listings, and for content. */
 export const MAX_CACHED_BYTES = 32 << 20
