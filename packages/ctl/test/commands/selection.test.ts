@@ -12,7 +12,10 @@ async function peerOf(version = VERSION): Promise<CannedPeer> {
   return cannedPeer((request) => {
     if (request === 'GET /version') return { document: { version } }
     if (request === 'GET /pins/counts') return { document: { peer: PEER, statuses: { pinned: 7, pin_error: 2 } } }
-    if (request === 'GET /allocations/count') return { document: { count: 1500 } }
+    if (request === 'GET /allocations/count') {
+      if (version === VERSION) return { document: { count: 1500 } }
+      return (_, response) => void response.writeHead(400).end('{"code":400,"message":"error decoding Cid"}')
+    }
     const item = JSON.stringify({ cid: CID, peer_map: { [PEER]: { status: 'pinned' } } })
     const limit = Number(/limit=(\d+)/.exec(request)?.[1] ?? 3)
     const isLast = request.includes('cursor=') || limit < 1000
@@ -78,7 +81,7 @@ describe('--count', () => {
   it('prints the number of pins', async () => {
     await using peer = await peerOf()
     expect(await run(['--host', peer.host, 'pin', 'ls', '--count'])).toMatchObject({ status: 0, stdout: '1500\n' })
-    expect(peer.requests).toEqual(['GET /version', 'GET /allocations/count'])
+    expect(peer.requests).toEqual(['GET /allocations/count'])
     expect((await run(['--host', peer.host, 'pin', 'ls', '--count', '--filter', 'pin'])).stdout).toBe('3\n')
     await using other = await peerOf('1.1.6')
     expect((await run(['--host', other.host, 'pin', 'ls', '--count'])).stdout).toBe('3\n')

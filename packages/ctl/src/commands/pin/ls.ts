@@ -1,6 +1,8 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
 import { arg, bool, string } from '@ipfs-cluster/cli-kit'
+import { ApiError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { selectionFlags } from '../../arguments/flags.ts'
 import { pinPrinter, sizedPinPrinter } from '../../output/pin.ts'
@@ -53,8 +55,9 @@ select pins by type, use --filter with these values:
         page: (options) => client.allocationPage(types, { ...options, ...details })
       })
       if (!flags.count) return output.printEach(printer, pins)
-      const isTotal = types.includes('all') && !isSearch(flags) && !given.has('match') && (await client.isExtended())
-      output.raw(`${await (isTotal ? client.allocationCount() : countPins(pins))}\n`)
+      const isTotal = types.includes('all') && !isSearch(flags) && !given.has('match')
+      const total = isTotal ? await totalOf(client) : undefined
+      output.raw(`${total ?? (await countPins(pins))}\n`)
     })
   }
 
@@ -67,5 +70,15 @@ select pins by type, use --filter with these values:
       this.context.stderr.write(`warning: ignoring unknown pin type ${escapeControls(unknown.join(', '))}\n`)
     const types = TYPES.filter((type) => words.includes(type))
     return types.length === 0 || types.length === TYPES.length ? ['all'] : types
+  }
+}
+
+/** @returns undefined if the peer cannot count: a Go peer refuses the last segment of the path as a bad CID */
+async function totalOf(client: ClusterClient): Promise<number | undefined> {
+  try {
+    return await client.allocationCount()
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 400) return undefined
+    throw error
   }
 }
