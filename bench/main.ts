@@ -79,7 +79,7 @@ if (values.json !== undefined) {
   const against = values.against === undefined ? { againstCommit } : { theirEnv }
   writeFileSync(
     values.json,
-    `${JSON.stringify({ date: new Date().toISOString(), scale, machine, ...against, rows }, null, 2)}\n`
+    `${JSON.stringify({ date: new Date().toISOString(), scale, runs: runCount, machine, ...against, rows }, null, 2)}\n`
   )
 }
 

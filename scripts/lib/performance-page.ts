@@ -52,6 +52,7 @@ const TENANT_TARGET = 5
 
 interface Results {
   date: string
+  runs: number
   machine: { cpu: string; cores: number; node: string; bun: string; kubo: string }
   rows: ResultRow[]
 }
@@ -63,7 +64,8 @@ function read(path: string): Results {
   return file
 }
 
-const { date, machine, rows: width } = read(WIDTH_RESULTS)
+const { date, runs, machine, rows: width } = read(WIDTH_RESULTS)
+const method = runs === 1 ? 'from one run' : `the median of ${runs} runs`
 
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 const times = (ratio: number): string => `${ratio.toFixed(2)}x`
@@ -217,7 +219,7 @@ machine (${machine.cpu}, ${machine.cores} cores), over loopback, on ${date.slice
 
 ## Everyday commands
 
-Both sides have their default settings, and each figure is the median of three runs. A command is timed from the start of its process
+Both sides have their default settings, and each figure is ${method}. A command is timed from the start of its process
 to its end, on three peers. An upload ends when all three IPFS nodes have the pin. The Go release reads no content, so Kubo's \`ipfs get\`
 and \`ipfs ls\` stand in for ours.
 
@@ -282,7 +284,7 @@ Reading one file of an encrypted directory of a million fetches ${snapshotFigure
 
 Each feature runs through each interface, at one size and at ten times that size. The worst ratio comes first. _Growth_ is our time at the
 large size divided by that at the small one, and † marks the rows of the geometric mean. Empty cells are features that Go and Kubo lack.
-Each figure is the median of three runs, and a run repeats a short operation up to five times.
+Each figure is ${method}, and a run repeats a short operation up to five times.
 
 ### Start and short commands
 
@@ -320,7 +322,7 @@ the path of Kubo. Go peers search the local network for gateways, so use a netwo
 <!-- not run: needs the Go release, and takes a long time -->
 
 \`\`\`sh
-npm run bench -- --against DIR --runs 3 --json ${WIDTH_RESULTS} width
+npm run bench -- --against DIR --runs ${runs} --json ${WIDTH_RESULTS} width
 npm run bench -- --against DIR --json ${COMMAND_RESULTS} commands follower
 batching='--against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms'
 npm run bench -- --against DIR $batching --json ${RATE_RESULTS} pin-rates
