@@ -8,7 +8,7 @@
  */
 import { DAG_PB, partsOf, RAW, sizeOf, verifyBlock } from '@ipfs-cluster/dag'
 import { linksOf } from '@ipfs-cluster/dag/read'
-import { abortable, GroupCommit, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
+import { abortable, GroupCommit, withDeadline, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block, NodeChannel, PinQuery, StoredRead } from './interface.ts'
@@ -29,6 +29,12 @@ const MAX_READS = 512
 
 /** Milliseconds after which the rest of a batch is left to the node, which has timeouts and reads concurrently. */
 const READ_TIME = 1000
+
+/**
+ * Bytes up to which a block is hashed without a time slice. Blocks that wait for slices are resumed one at a time, and
+ * their readers would then request the next ones that way. Each system call of a batch yields to the event loop.
+ */
+const MAX_UNSLICED = 16 << 10
 
 interface PendingRead extends StoredRead {
   readonly resolve: (bytes?: Uint8Array) => void
@@ -109,7 +115,8 @@ export class ChannelCalls {
     const data = await new Promise<Uint8Array | undefined>((resolve) => void this.#reads.add({ cid, isCheck, resolve }))
     if (data === undefined) return undefined
     try {
-      await timeSliced(() => verifyBlock({ cid, data }))
+      if (data.length > MAX_UNSLICED) await yieldIfDue()
+      verifyBlock({ cid, data })
       return data
     } catch {
       return undefined

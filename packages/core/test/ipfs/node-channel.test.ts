@@ -1,3 +1,4 @@
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { expect, it, jest } from '@jest/globals'
 import { defaultAddParams } from '@ipfs-cluster/api'
 import { importProfile, NodeBuilder, rawBlock } from '@ipfs-cluster/dag'
@@ -90,4 +91,19 @@ it('leaves reads to HTTP while a batch hangs, and sends the next batch once it h
   expect(readBlocks).toHaveBeenCalledTimes(1)
   disk.resolve()
   expect(await calls.read({ cid, isCheck: true })).toEqual(data)
+})
+
+it('keeps the batches of small blocks large while their caller waits for time slices', async () => {
+  const { cid, data } = blockOf(1)
+  const readBlocks = jest.fn<NodeChannel['readBlocks']>(async function* (reads) {
+    // Uses up the slice of this turn.
+    await timeSliced(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 25))
+    yield reads.map((_, index) => [index, data] as const)
+  })
+  const calls = callsOver({ readBlocks })
+  const readTwice = async (): Promise<void> => {
+    for (let i = 0; i < 2; i++) expect(await calls.read({ cid, isCheck: true })).toEqual(data)
+  }
+  await Promise.all(Array.from({ length: 100 }, readTwice))
+  expect(readBlocks.mock.calls.map(([reads]) => reads.length)).toEqual([100, 100])
 })

@@ -1,6 +1,6 @@
 import type { DamagedBlockInfo, Pin } from '@ipfs-cluster/api'
 import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
-import { decoding, FetchWindow, linksOf, traverse } from '@ipfs-cluster/dag/read'
+import { decoding, FetchWindow, isPlainLeaf, linksOf, traverse } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
@@ -14,6 +14,8 @@ import type { ReplicaReading } from './interface.ts'
 
 /** Number of blocks that are read with requests of their own, or are repaired, at the same time. */
 const CONCURRENCY = 4
+
+const NO_LINKS = new Uint8Array(0)
 
 /**
  * Maximum number of blocks with links that a walk caches as verified subtrees. Further subtrees are read again by the
@@ -110,9 +112,10 @@ export class ReplicaWalk {
     const { data, isCopy = false } =
       cid.multihash.code === IDENTITY ? { data: cid.multihash.digest } : await this.#read(cid)
     if (data === undefined || !isRecursive) return undefined
-    const links = await decoding(cid, data, () =>
-      Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes))
-    )
+    // A leaf takes no time slice: the waiting blocks would be resumed one at a time, and no longer be read in batches.
+    const links = isPlainLeaf(cid, data)
+      ? NO_LINKS
+      : await decoding(cid, data, () => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
     // Blocks with links are tracked beyond the limit. Otherwise a small DAG with shared subtrees could take exponential
     // time.
     if (links.length > 0) this.#seen.add(cid.bytes)
