@@ -105,6 +105,19 @@ needs('acl').describe('ACLs', () => {
     })
   })
 
+  it('are not read again for the files that share a piece with a changed one', async () => {
+    const job = `${JOB} --encrypt ~/tree`
+    for (let i = 0; i < 100; i++) writeFileSync(laptop.at(`tree/small-${i}`), String(i), { mode: 0o664 })
+    await setTimeout(60)
+    await laptop.succeed(job)
+    for (const i of [0, 50, 99]) writeFileSync(laptop.at(`tree/small-${i}`), 'changed')
+    const started = jest.spyOn(process.getBuiltinModule('node:child_process'), 'spawnSync')
+    await laptop.succeed(job)
+    // The names with a line feed split the one batch.
+    expect(started.mock.calls.length).toBeLessThan(30)
+    expect(await restoredModes()).toEqual(expected)
+  })
+
   it('give "add --preserve-mode" the CID of the same tree without them', async () => {
     const add = 'add -Q -r --preserve-mode'
     const cid = await laptop.succeed(`${add} ~/tree`)

@@ -215,7 +215,7 @@ class Walk {
       const cache = below === '' ? undefined : this.#options.cache
       const cached = usesCache ? cache?.file(path, stampWithMode(child)) : undefined
       if (cached !== undefined) {
-        const reopen: LocalEntry['reopen'] = (options) => this.#reopened(below, options)
+        const reopen: LocalEntry['reopen'] = (options) => this.#reopened(child, options)
         return yield this.#counted({ type: 'file', name, ...metadata, cached, content: UNREAD, reopen })
       }
       const origin = cache && this.#originOf(child)
@@ -247,10 +247,14 @@ class Walk {
     for (const below of postponed) yield* this.#guarded(below, this.#directory(below))
   }
 
-  *#reopened(below: string, { isStarted = false } = {}): Generator<LocalEntry, void, void> {
+  *#reopened(listed: Child, { isStarted = false } = {}): Generator<LocalEntry, void, void> {
+    const { below } = listed
     try {
-      const children = [{ below, stats: this.#tree.stats(below) }]
-      for (const child of this.#acls?.withModes(children) ?? children) yield* this.entry(child, { usesCache: false })
+      const stats = this.#tree.stats(below)
+      // Reading an ACL starts a program, and one changed file reopens all that share its piece.
+      const isSame = stampOf(stats) === stampOf(listed.stats)
+      const children = isSame ? [listed] : (this.#acls?.withModes([{ below, stats }]) ?? [{ below, stats }])
+      for (const child of children) yield* this.entry(child, { usesCache: false })
     } catch (error) {
       if (isStarted) this.#options.live?.onTruncated(this.#nameOf(below))
       this.#skip(below, error)
