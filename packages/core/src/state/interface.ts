@@ -177,7 +177,7 @@ export interface PinState {
   listStored(options?: ListOptions): AsyncIterable<readonly StoredPin[]>
   /**
    * The pins of {@link listStored} as lines of JSON. Reads stored pages of lines, which takes a tenth of the time. A limit
-   * does not count damaged pins.
+   * does not count damaged pins. They are logged, because some listings have no place for an error.
    */
   listLines(options?: LineOptions): AsyncIterable<PinLines>
   /**

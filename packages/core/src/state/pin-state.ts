@@ -128,16 +128,21 @@ export class DatastorePinState implements PinState {
     }
   }
 
-  listLines(options: LineOptions = {}): AsyncGenerator<PinLines> {
-    // Reading a few pins directly is faster than reading the pages that contain them.
-    if (options.keys !== undefined) return this.#listLinesOf(options)
+  async *listLines(options: LineOptions = {}): AsyncGenerator<PinLines> {
     const pins = { prefix: this.#prefix, suffix: this.#suffix }
-    return listLines({ datastore: this.#datastore, pins, pages: this.#index.pages }, options)
+    // Reading a few pins directly is faster than reading the pages that contain them.
+    const batches =
+      options.keys === undefined
+        ? listLines({ datastore: this.#datastore, pins, pages: this.#index.pages }, options)
+        : this.#listLinesOf(options)
+    for await (const lines of batches) {
+      for (const { key, cause } of lines.unreadable) this.#reportUnreadable(pinKeyToCid(key), cause)
+      yield lines
+    }
   }
 
   async *#listFromLines({ skips, ...options }: DecodeOptions): AsyncGenerator<Pin> {
     for await (const lines of this.listLines(options)) {
-      for (const { key, cause } of lines.unreadable) this.#reportUnreadable(pinKeyToCid(key), cause)
       const wanted = splitPinLines(lines.bytes).filter((line) => skips?.(line) !== true)
       lines.release()
       for (const line of wanted) yield line.decode()

@@ -17,14 +17,16 @@ const TYPES: PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
 
 let datastore: Datastore
 let state: PinState
+let errors: string[]
 
 beforeEach(async () => {
+  errors = []
   datastore = memoryDatastore()
   await datastore.open()
   const index = new PinIndex('/i/')
   state = datastorePinState({ prefix: '/r/', suffix: '/v', index, count: () => 7, revision: () => 0 })({
     datastore,
-    logger: nullLogger
+    logger: { forComponent: (name) => ({ ...nullLogger.forComponent(name), error: (text) => errors.push(text) }) }
   })
 })
 
@@ -79,6 +81,7 @@ describe('a pinset over a datastore', () => {
       readable.map(({ key, value }) => Pin.toLine(decodePin(value, pinKeyToCid(key)))).join('')
     )
     expect(batches.flatMap(({ unreadable }) => unreadable.map(({ key }) => key))).toEqual([pinKey(cidOf(7))])
+    expect(errors).toEqual([expect.stringContaining(`ignored the pin of ${cidOf(7).toString()}`)])
   })
 
   it('lists page by page', async () => {

@@ -1,7 +1,8 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import { listViews } from '@ipfs-cluster/core/internal-do-not-import/state'
-import type { PinState } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { PinState, PinView } from '@ipfs-cluster/core/internal-do-not-import/state'
+import { keyToText } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { findDatastore, findReopened } from '@ipfs-cluster/daemon'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
@@ -50,10 +51,13 @@ export function storedPinset(location: string, peerId: string): AsyncGenerator<P
 
 /** Like {@link storedPinset}, in batches for the command `list`. */
 export async function* offlinePinset(location: string, peerId: string): AsyncGenerator<ListedPin[], void, undefined> {
-  for await (const views of readState(location, peerId, listViews)) {
-    const readable = views.filter(({ isDamaged }) => !isDamaged)
-    yield readable.map((view) => ({ cid: view.cid, name: view.decodeName(), status: 'offline', error: '' }))
-  }
+  for await (const views of readState(location, peerId, listViews)) yield views.map(offlinePin)
+}
+
+function offlinePin(view: PinView): ListedPin {
+  return view.isDamaged
+    ? { cid: keyToText(view.key), name: '', status: 'cluster_error', error: 'the stored pin cannot be read' }
+    : { cid: view.cid, name: view.decodeName(), status: 'offline', error: '' }
 }
 
 async function* readState<T>(

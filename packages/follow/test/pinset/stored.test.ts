@@ -1,9 +1,11 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
+import { parseCid } from '@ipfs-cluster/api'
 import { defaultServiceConfig, formatServiceConfig } from '@ipfs-cluster/config'
+import { pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
-import { findStore, storedPinset } from '../../src/pinset/stored.ts'
+import { findStore, offlinePinset, storedPinset } from '../../src/pinset/stored.ts'
 import { baseConfig } from '../../src/settings.ts'
 import { temporaryFollower } from '../temporary.ts'
 
@@ -27,6 +29,19 @@ describe('the datastore of a stopped peer', () => {
     await store.close()
     expect(await findStore(place.directory)).toEqual({ location })
     expect(await Array.fromAsync(storedPinset(location, ''))).toEqual([])
+  })
+
+  it('lists a pin that cannot be read', async () => {
+    await using place = await temporaryFollower()
+    const location = join(place.directory.path, 'leveldb')
+    const cid = 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd'
+    const store = levelDatastore({ location })
+    await store.open()
+    await store.put(`/c/s/k/${pinKey(parseCid(cid))}/v`, Uint8Array.of(255))
+    await store.close()
+    expect((await Array.fromAsync(offlinePinset(location, ''))).flat()).toMatchObject([
+      { cid, status: 'cluster_error' }
+    ])
   })
 
   it('of a Go peer is reported, unless it is empty', async () => {
