@@ -15,6 +15,7 @@ import type { DiscoveryOptions } from './discovery.ts'
 import { parseEndpoint } from './endpoint.ts'
 import type { Endpoint } from './endpoint.ts'
 import { failover, roundRobin } from './failover.ts'
+import { hostAddress } from './host-address.ts'
 import type { Transport } from './transport/interface.ts'
 import type { TlsTrust } from './transport/socket/connect.ts'
 import { undiciTransport } from './transport/undici.ts'
@@ -25,7 +26,7 @@ export { socketTransport } from './transport/socket/index.ts'
 
 /** Options of {@link nodeClient}. */
 export interface NodeClientInit extends ClusterClientInit {
-  /** Multiaddresses of the REST API of one or more peers of a cluster. */
+  /** The REST APIs of one or more peers of a cluster, each as a URL, `host:port` or a multiaddress. */
   readonly hosts: readonly [string, ...string[]]
   /**
    * `failover` prefers the first host, `round-robin` spreads requests. Both try the next host if one does not respond.
@@ -49,8 +50,8 @@ export interface NodeClientInit extends ClusterClientInit {
 /** @throws ClusterError `ERR_BAD_MULTIADDR`; RangeError for an invalid `discover.interval` */
 export function nodeClient(init: NodeClientInit): ClusterClient {
   const { hosts, discover, balance = discover ? 'round-robin' : 'failover', https = false, tls = {}, ...rest } = init
-  const first = parseEndpoint(hosts[0], { tls: https })
-  const others = hosts.slice(1).map((host) => parseEndpoint(host, { tls: https }))
+  const first = parseEndpoint(hostAddress(hosts[0]), { tls: https })
+  const others = hosts.slice(1).map((host) => parseEndpoint(hostAddress(host), { tls: https }))
   const open = (endpoint: Endpoint): Transport => undiciTransport({ endpoint, tls })
   const join = balance === 'round-robin' ? roundRobin : failover
   const transport =

@@ -214,6 +214,13 @@ describe('ClusterClient', () => {
 })
 
 describe('nodeClient', () => {
+  it.each(['http://127.0.0.1:', '127.0.0.1:'])('accepts the host %sPORT', async (start) => {
+    await using server = await serve((_, response) => sendJson(response, { version: '7' }))
+    const client = nodeClient({ hosts: [start + server.host.split('/').at(-1)] })
+    expect(await client.version()).toEqual({ version: '7' })
+    await client.close()
+  })
+
   it('tries the next host if one is down', async () => {
     await using server = await serve((_, response) => sendJson(response, { version: '7' }))
     const client = nodeClient({ hosts: ['/ip4/127.0.0.1/tcp/1', server.host] })

@@ -1,5 +1,13 @@
 import { controlWarning, isLoopback, TOKEN_PREFIX } from '@ipfs-cluster/api'
-import { authority, clusterClient, failover, isPeerAddress, originOf, parseEndpoint } from '@ipfs-cluster/client'
+import {
+  authority,
+  clusterClient,
+  failover,
+  hostAddress,
+  isPeerAddress,
+  originOf,
+  parseEndpoint
+} from '@ipfs-cluster/client'
 import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '@ipfs-cluster/client'
 import type { TlsTrust } from '@ipfs-cluster/client/socket'
 import { ExitError } from '@ipfs-cluster/cli-kit'
@@ -9,7 +17,6 @@ import { debugLog } from '../debug.ts'
 import type { DebugLog } from '../debug.ts'
 import { DEFAULT_HOST } from '../globals.ts'
 import type { Globals } from '../globals.ts'
-import { hostAddress } from './host-address.ts'
 import { SavedLogin } from './logins.ts'
 import { openTransport, proxyServerFor } from './proxy.ts'
 import { ENCODINGS } from '../output/form.ts'

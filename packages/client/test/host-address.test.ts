@@ -1,6 +1,6 @@
 import { parseMultiaddr } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
-import { hostAddress } from '../../src/connection/host-address.ts'
+import { hostAddress } from '../src/host-address.ts'
 
 describe('hostAddress', () => {
   it.each([
