@@ -26,7 +26,8 @@ const FLAGS: Readonly<Record<Exclude<keyof RemedyOptions, 'version'>, string>> =
 const LASTING: readonly string[] = ['alias', 'keyFile', 'encrypt', 'sourceName'] satisfies (keyof RemedyOptions)[]
 
 /** @param context - the command that has failed. Another command in the hint reaches the same peer. */
-export function hintOf({ text, add = {}, omit = {}, restore, download, command }: Remedy, context?: Context): string {
+export function hintOf(remedy: Remedy, context?: Context): string {
+  const { text, add = {}, omit = {}, isOnce = false, restore, download, command } = remedy
   const run = (words: readonly string[], needsKey: boolean): string => {
     const flags = context === undefined || words[0] === 'key' ? [] : repeatedFlags(context, needsKey)
     return `${text}, run "ipfs-cluster-ctl ${[...words, ...flags].map(shellWord).join(' ')}".`
@@ -43,7 +44,9 @@ export function hintOf({ text, add = {}, omit = {}, restore, download, command }
   if (changes === '') return first === undefined ? text : `${first} Then repeat this command.`
   const isLasting = flagsOf(omit) !== '' || Object.keys(add).some((option) => LASTING.includes(option))
   const lead = first === undefined ? `${text},` : `${first} Then`
-  return isLasting ? `${lead} run this command ${changes} from now on.` : `${lead} repeat this command once ${changes}.`
+  return isLasting && !isOnce
+    ? `${lead} run this command ${changes} from now on.`
+    : `${lead} repeat this command once ${changes}.`
 }
 
 function flagsOf(options: RemedyOptions): string {

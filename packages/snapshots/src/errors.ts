@@ -94,6 +94,8 @@ export interface Remedy {
   readonly add?: RemedyOptions
   /** The options to repeat the call without. For `encrypt`, whose default is true, pass false. */
   readonly omit?: RemedyOptions
+  /** True if later calls do not need these options, even if a job would. @default false */
+  readonly isOnce?: boolean
   /** The restore to run before the call is repeated. */
   readonly restore?: RemedyRestore
   /** The restore to run instead of the call. Give it a new directory, because the peer has chosen the CID. */

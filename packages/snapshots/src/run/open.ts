@@ -100,7 +100,7 @@ export async function open(session: Session, init: OpenInit, target?: string): P
   const isCurrent = version === undefined && init.cid === undefined
   const keys = { keys: session.requireKeys, fileKeys: alias === undefined ? session.requireKeys : refuseAgeFile }
   const options = { ...(!isRaw && keys), onWarning: session.warn, signal }
-  const tree = await openTree(client, root, options).catch((error: unknown) => explainKey(session, alias, error))
+  const tree = await openTree(client, root, options).catch((error: unknown) => explainKey(session, init, error))
   const inspect = async (): Promise<Evidence> =>
     isRaw ? inspectStored(session, root) : evidenceOf(await tree.protection())
   if (alias !== undefined)
@@ -215,10 +215,15 @@ async function refuseAgeFile(name: string): Promise<never> {
 }
 
 /** Names the key file of the alias in the refusal for a missing or wrong key. */
-async function explainKey(session: Session, alias: string | undefined, error: unknown): Promise<never> {
+async function explainKey(session: Session, { alias, version }: OpenInit, error: unknown): Promise<never> {
   const isWrong = isSnapshotError(error, 'ERR_WRONG_KEY')
   if (alias === undefined || !(isWrong || isSnapshotError(error, 'ERR_NO_KEY'))) throw error
   const useKey = aliasKey(await session.recordOf(alias).read(), await session.keys())
+  if (isWrong && version !== undefined) {
+    const earlier = 'After a key change, the earlier versions need the earlier key file. To read this one'
+    const remedy = useKey.add?.keyFile ? useKey : { text: earlier, add: { keyFile: '' } }
+    throw refusal('ERR_WRONG_KEY', (error as Error).message, { ...remedy, isOnce: true })
+  }
   const wait = { text: 'If the alias was shared with you for reading, its owner must add a version first.' }
   throw refusal(
     isWrong ? 'ERR_WRONG_KEY' : 'ERR_NO_KEY',
