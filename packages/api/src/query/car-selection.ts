@@ -6,7 +6,7 @@ import { getInteger, getText, invalidParameter } from './query.ts'
 import type { QueryParams } from './query.ts'
 
 /** See {@link CarSelection.scope}. */
-export const CAR_SCOPES = ['all', 'listing', 'path'] as const
+export const CAR_SCOPES = ['all', 'listing', 'path', 'dag'] as const
 
 /** Maximum number of entries in a {@link CarSelection}. */
 export const MAX_CAR_ENTRIES: number = LIMITS.selectedEntries
@@ -18,7 +18,7 @@ export const MAX_CAR_ENTRIES: number = LIMITS.selectedEntries
 export interface CarSelection {
   /**
    * The blocks to return for each entry: `all` blocks, its `listing` without the blocks of its children, or the blocks
-   * along its `path`.
+   * along its `path`. `dag` is like `all`, but accepts any codec, and repeats no block.
    */
   readonly scope: (typeof CAR_SCOPES)[number]
   /** The segments of a path below the path of the request. */

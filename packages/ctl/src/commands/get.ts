@@ -1,5 +1,6 @@
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { pathArg, readerFlags } from '../arguments/content.ts'
+import { refuseTogether } from '../arguments/flags.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
@@ -41,6 +42,9 @@ with --archive. With "--output -", check the exit status, because standard
 output may be incomplete. The command refuses an encrypted version of an alias
 unless your key has written it for that alias.
 
+With --car, the content can have any codec, such as dag-cbor. The command checks
+that the DAG is complete. "add --format car" and "ipfs dag import" read the file.
+
 For erasure-coded content, the peer reconstructs missing shards during the
 download.
 `
@@ -51,15 +55,18 @@ download.
     force: bool({ summary: 'replace files that differ, even if no version has their content' }),
     ...readerFlags,
     tar: bool({ summary: 'write a TAR archive. Implies --no-decrypt' }),
+    car: bool({ summary: 'write the blocks of any DAG as a CAR file. Implies --no-decrypt' }),
     'no-decrypt': bool({ summary: 'save encrypted content without decrypting it' })
   }
   static override args = { path: pathArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.input(GetCommand)
+    const { args, flags, given } = this.input(GetCommand)
     if (args.path === undefined) throw new ExitError('error : specify a CID or path')
+    if (flags.car) refuseTogether(given, 'car', ['tar', 'archive', 'encrypt'])
     const path = readContentPath(args.path)
-    const [{ locate }, { save }] = await Promise.all([import('../get/locate.ts'), import('../get/save.ts')])
+    const { locate } = await import('../get/locate.ts')
+    const save = flags.car ? (await import('../get/car.ts')).saveCar : (await import('../get/save.ts')).save
     return this.ask(async (client, _output, hosts) => {
       const stop = new AbortController()
       const onInterrupt = (): void => stop.abort(new ExitError('', EXIT.interrupted))

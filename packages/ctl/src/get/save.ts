@@ -57,11 +57,7 @@ export async function save(
   const print = session.onNotice
   const transfer = new TransferLine(line)
   async function redirect({ type, size }: Selection): Promise<string | Sink> {
-    const root = await findRoot(output, name, type).catch((error: unknown) => {
-      const { syscall } = error as NodeJS.ErrnoException
-      if (syscall === undefined) throw error
-      throw ExitError.during('checking the output path', explainSystemError(error, syscall, output || name))
-    })
+    const root = await checkedRoot(output, name, type)
     return root.isStream ? streamSink(io, root.path, (bytes) => transfer.show({ name, bytes, total: size })) : root.path
   }
   await restoreSnapshot(client, {
@@ -83,6 +79,15 @@ export async function save(
   }).finally(() => line.clear())
 }
 
+/** Like {@link findRoot}, but also explains the errors of the system. */
+export async function checkedRoot(output: string, name: string, type: Selection['type']): ReturnType<typeof findRoot> {
+  return findRoot(output, name, type).catch((error: unknown) => {
+    const { syscall } = error as NodeJS.ErrnoException
+    if (syscall === undefined) throw error
+    throw ExitError.during('checking the output path', explainSystemError(error, syscall, output || name))
+  })
+}
+
 /** Returns the configuration directory without symbolic links, even if it does not exist yet. */
 function settingsDirectory(io: Io): string | undefined {
   const withoutLinks = (path: string): string => {
@@ -101,9 +106,14 @@ function ignoreAbsence(error: NodeJS.ErrnoException): undefined {
   if (!['ENOENT', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error
 }
 
-/** Writes one file to standard output or a device. @param onProgress - receives the bytes so far */
-function streamSink(io: Io, path: string, onProgress: (bytes: number) => void): Sink {
-  async function* counted(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
+/** Writes to standard output, a device, or atomically to a file. @param onProgress - receives the bytes so far */
+export async function writeStream(
+  io: Io,
+  path: string,
+  content: AsyncIterable<Uint8Array>,
+  onProgress: (bytes: number) => void
+): Promise<void> {
+  async function* counted(): AsyncGenerator<Uint8Array, void, void> {
     let count = 0
     for await (const bytes of content) {
       count += bytes.length
@@ -111,14 +121,17 @@ function streamSink(io: Io, path: string, onProgress: (bytes: number) => void): 
       yield bytes
     }
   }
+  if (path !== STDOUT) return writeAtomically(path, counted())
+  for await (const bytes of counted()) io.stdout.writeBytes?.(bytes)
+}
+
+/** Passes one file to {@link writeStream}. */
+function streamSink(io: Io, path: string, onProgress: (bytes: number) => void): Sink {
   return {
     plan: () => 0,
     directory() {},
     symlink() {},
-    async file({ content }) {
-      if (path !== STDOUT) return writeAtomically(path, counted(content))
-      for await (const bytes of counted(content)) io.stdout.writeBytes?.(bytes)
-    },
+    file: ({ content }) => writeStream(io, path, content, onProgress),
     fail(_path, error) {
       throw error
     }

@@ -94,6 +94,8 @@ class Selector {
   }
 
   async *select({ scope, below, entries, offset }: CarSelection): AsyncGenerator<SelectedBlock> {
+    if (scope === 'dag' && (offset > 0 || entries.length > 0))
+      throw new KuboError('the scope dag takes neither entries nor an offset')
     const segments = [...this.#path.segments, ...below]
     const paths = entries.length === 0 ? [segments] : entries.map((entry) => [...segments, entry])
     if (scope === 'path') {
@@ -106,8 +108,8 @@ class Selector {
     })()
     // If a path cannot be resolved, the error is thrown only after the entries before it are sent.
     await resolving.catch(() => {})
-    if (scope === 'all') yield* this.#all(found, offset)
-    else yield* this.#listings(found)
+    if (scope === 'listing') yield* this.#listings(found)
+    else yield* this.#all(found, offset, scope === 'dag')
     await resolving
   }
 
@@ -150,7 +152,8 @@ class Selector {
     if (errors.length > 0) throw errors[0]
   }
 
-  async *#all(entries: readonly Entry[], offset: number): AsyncGenerator<SelectedBlock> {
+  /** @param isAnyDag - accepts blocks that are not UnixFS, and repeats none */
+  async *#all(entries: readonly Entry[], offset: number, isAnyDag: boolean): AsyncGenerator<SelectedBlock> {
     const [only] = entries
     const options = { ...this.#options, readAhead: READ_AHEAD }
     const roots = entries.map(({ cid }) => cid)
@@ -165,10 +168,10 @@ class Selector {
       exporting = new AbortController()
       this.#source.readAhead?.(root, AbortSignal.any([exporting.signal, options.signal ?? exporting.signal]))
     }
-    const blocks = selectBlocks(this.#blocks, roots, { scope: 'all', duplicates: true }, options)
+    const blocks = selectBlocks(this.#blocks, roots, { scope: 'all', duplicates: !isAnyDag }, options)
     try {
       if (only !== undefined && entries.length === 1) startExport(only.cid)
-      yield* this.#checkPaths(entries, blocks, entries.length > 1 ? startExport : undefined)
+      yield* this.#checkPaths(entries, blocks, isAnyDag, entries.length > 1 ? startExport : undefined)
     } finally {
       exporting.abort()
     }
@@ -183,6 +186,7 @@ class Selector {
   async *#checkPaths(
     entries: readonly Entry[],
     blocks: AsyncIterable<SelectedBlock>,
+    isAnyDag: boolean,
     onLargeEntry: ((root: CID) => void) | undefined
   ): AsyncGenerator<SelectedBlock> {
     const remaining = entries.values()
@@ -192,20 +196,31 @@ class Selector {
       let path: string | undefined
       for (let top = stack.at(-1); top !== undefined && path === undefined; top = stack.at(-1)) {
         const next = top.links.next()
-        const name = next.done === true ? undefined : next.value.name.slice(top.prefix)
-        if (name === undefined) stack.pop()
-        else path = joinPath(top.path, name)
-        if (name && entry && path) this.#check(entry, path)
+        if (next.done === true) {
+          stack.pop()
+          continue
+        }
+        const name = next.value.name.slice(top.prefix)
+        if (name && entry) this.#check(entry, joinPath(top.path, name))
+        // A link to another block leads to one that was sent before.
+        if (!isAnyDag || next.value.cid.equals(block.cid)) path = joinPath(top.path, name)
       }
       if (path === undefined) entry = remaining.next().value
       yield block
       const { cid, bytes } = block
       if (cid.code === DAG_PB && isPbLeaf(bytes)) continue
-      const node = await decoding(cid, bytes, parseNode, this.#options)
-      const isLarge = node.type === 'directory' || (node.type === 'file' && node.partSizes.length >= MIN_EXPORTED_PARTS)
+      const node = await decoding(cid, bytes, parseNode, this.#options).catch((error: unknown) => {
+        if (!isAnyDag || !(error instanceof KuboError)) throw error
+      })
+      const isLarge =
+        node?.type === 'directory' || (node?.type === 'file' && node.partSizes.length >= MIN_EXPORTED_PARTS)
       if (path === undefined && isLarge) onLargeEntry?.(cid)
-      const prefix = node.type === 'directory' ? shardPrefixLength(node.fanout) : Infinity
-      stack.push({ links: linksOf(cid, bytes), path: path ?? '', prefix })
+      const prefix = node?.type === 'directory' ? shardPrefixLength(node.fanout) : Infinity
+      stack.push({
+        links: node?.links[Symbol.iterator]() ?? (await decoding(cid, bytes, linksOf, this.#options)),
+        path: path ?? '',
+        prefix
+      })
     }
   }
 

@@ -33,7 +33,7 @@ const IMMUTABLE = 'private, max-age=29030400, immutable'
 
 export const CONTENT_FORMATS = ['tar', 'car', 'list', 'stat', 'details'] as const
 
-const CAR_TYPE = 'application/vnd.ipld.car; version=1; order=dfs; dups=y'
+const CAR_TYPE = 'application/vnd.ipld.car; version=1; order=dfs'
 const WHOLE_DAG: CarSelection = { scope: 'all', below: [], entries: [], offset: 0 }
 
 /**
@@ -121,7 +121,8 @@ async function carReply(
   const { signal, memory } = request
   const bytes = await withFirstChunk(contentCar(source, path, blocks, { signal, memory }), request)
   // Caching is forbidden, because a cache could keep a response that has ended at a missing block.
-  return bytesReply({ headers: ['Cache-Control', 'no-store'], bytes, contentType: CAR_TYPE })
+  const contentType = `${CAR_TYPE}; dups=${blocks.scope === 'dag' ? 'n' : 'y'}`
+  return bytesReply({ headers: ['Cache-Control', 'no-store'], bytes, contentType })
 }
 
 async function tarReply(

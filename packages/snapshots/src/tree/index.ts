@@ -12,4 +12,5 @@ export type {
   Tree
 } from './interface.ts'
 export type { Sink } from './sink.ts'
+export { Download } from './download.ts'
 export { ReadCache } from './read-cache.ts'

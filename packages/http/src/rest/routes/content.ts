@@ -69,7 +69,7 @@ const contentForm: QueryGroup<ContentForm> = {
       name: 'scope',
       type: 'string',
       choices: CAR_SCOPES,
-      doc: 'With `format=car`, return `all` blocks of each entry, only its `listing`, or the blocks along its `path`'
+      doc: 'With `format=car`, return `all` blocks of each entry, only its `listing`, or the blocks along its `path`. `dag` returns each block of any codec once'
     },
     {
       name: 'offset',
