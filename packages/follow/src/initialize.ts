@@ -1,4 +1,4 @@
-import { ExitError } from '@ipfs-cluster/cli-kit'
+import { ExitError, shellWord } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { createIdentity, makeDirectory, overrideIdentity, saveIdentity } from '@ipfs-cluster/config'
 import { exists } from './files.ts'
@@ -33,7 +33,13 @@ export async function initialize(init: InitializeInit): Promise<void> {
   const { cluster, directory, source, invitation, gateway, io } = init
   if (await isInitialized(init)) {
     throw new ExitError(
-      `Configuration for this cluster already exists.\nPlease delete ${directory.path} if you wish to re-initialize.`
+      `Configuration for this cluster already exists.\nPlease delete ${directory.path} if you wish to re-initialize.`,
+      1,
+      {
+        hints: [
+          `To keep it and start the follower, run "${PROGRAM} ${shellWord(cluster)} run --init SOURCE", which works each time.`
+        ]
+      }
     )
   }
   if (invitation !== undefined) return join(invitation, init)

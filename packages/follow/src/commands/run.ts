@@ -301,7 +301,7 @@ your own.
     const tasks: Startable[] = []
     const onReady = (): void => {
       tasks.push(
-        new ProgressLog({ log, client, ipfs, line, hasShare: volunteer !== undefined }),
+        new ProgressLog({ log, client, peerId: identity.id, ipfs, line, hasShare: volunteer !== undefined }),
         statusRecorder({ directory, client, peerId: identity.id }, log)
       )
       void startAll(tasks)

@@ -1,4 +1,4 @@
-import type { PinCountsInfo } from '@ipfs-cluster/api'
+import type { PeerId, PinCountsInfo } from '@ipfs-cluster/api'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
@@ -32,6 +32,7 @@ export function formatProgress({ pinned, failed, total }: Progress): string {
   return `${pinned} of ${total} CIDs are pinned${failures}`
 }
 
+const IDLE = 'there is nothing to store'
 const NOT_SYNCED = '; the pinset is not synced yet, so more CIDs may follow'
 
 /** Milliseconds between two requests for the counts. */
@@ -52,7 +53,8 @@ const SHARE_SETTLE_TIME = 5000
 
 export interface ProgressLogComponents {
   readonly log: Logger
-  readonly client: Pick<ClusterClient, 'pinCounts' | 'sync'>
+  readonly client: Pick<ClusterClient, 'pinCounts' | 'sync' | 'allocationPage'>
+  readonly peerId: PeerId
   /** Shows the first sync on a live line instead of in log lines. Absent unless the log goes to a terminal. */
   readonly line?: Pick<LiveLine, 'show' | 'clear'> | undefined
   /** True for a volunteer, whose share grows in steps. @default false */
@@ -75,7 +77,7 @@ export class ProgressLog implements Startable {
   /** True from the end of the first sync. Later changes arrive all the time, and are not worth a mention. */
   #isSynced = false
   /** The last total of the first sync, and the last time at which the total changed or the sync was incomplete. */
-  #active = { total: 0, at: 0 }
+  #active = { total: -1, at: 0 }
   /** The live line. It stays set until each pin is stored or has failed. */
   #line: ProgressLogComponents['line']
 
@@ -118,25 +120,45 @@ export class ProgressLog implements Startable {
     const pins = Object.values(counts.statuses).reduce((sum, count) => sum + count, 0)
     this.#duration = Math.min(this.#now() - started, pins * MAX_TIME_PER_PIN)
     const progress = progressOf(counts)
-    if (await this.#showFirstSync(progress, options)) return
+    const isSettled = this.#isSettled(progress)
+    if (await this.#showFirstSync(progress, isSettled, options)) return
+    if (progress.total === 0) return isSettled ? this.#logIdle(pins, options) : undefined
     const text = formatProgress(progress)
     const note = this.#isSynced ? '' : NOT_SYNCED
     const hasChanged = text + note !== this.#logged.text
-    if (progress.total === 0 || (!hasChanged && started - this.#logged.at < SIZE_INTERVAL)) return
+    if (!hasChanged && started - this.#logged.at < SIZE_INTERVAL) return
     const { repoSize: size } = await ipfs.repoStat(options)
     if (!hasChanged && (size === this.#logged.size || progress.pinned === progress.total)) return
     log.info(`${text}; the IPFS node holds ${formatSize(size)}${note}`)
     this.#logged = { text: text + note, size, at: started }
   }
 
-  /** @returns true while the live line is in use */
-  async #showFirstSync(progress: Progress, options: AbortOptions): Promise<boolean> {
-    const { pinned, failed, total } = progress
-    if (this.#line === undefined) return false
-    const isComplete = this.#isSynced && total > 0 && pinned + failed === total
+  /** True once the pinset is synced, and no pin is left to try. */
+  #isSettled({ pinned, failed, total }: Progress): boolean {
+    const isComplete = this.#isSynced && pinned + failed === total
     if (!isComplete || total !== this.#active.total) this.#active = { total, at: this.#now() }
-    const isSettled = this.#components.hasShare !== true || this.#now() - this.#active.at >= SHARE_SETTLE_TIME
-    if (isComplete && isSettled) {
+    // The counts are also empty until the first comparison with the IPFS node.
+    const mayGrow = this.#components.hasShare === true || total === 0
+    return isComplete && (!mayGrow || this.#now() - this.#active.at >= SHARE_SETTLE_TIME)
+  }
+
+  /** Logs once why the follower stores nothing. @param pins - the size of the pinset */
+  async #logIdle(pins: number, options: AbortOptions): Promise<void> {
+    if (this.#logged.text === IDLE) return
+    const { log, client, peerId } = this.#components
+    const { items } = await client.allocationPage(['pin', 'shard-pin'], { ...options, peer: peerId, limit: 1 })
+    let reason = 'no pin for followers fits in the storage budget so far'
+    if (items.length === 0)
+      reason = pins === 0 ? 'the cluster has no pins' : `none of the pins of the cluster (${pins}) is for followers`
+    log.info(`${IDLE}: ${reason}. The follower keeps running, and stores new pins as they appear`)
+    this.#logged = { ...this.#logged, text: IDLE }
+  }
+
+  /** @returns true while the live line is in use */
+  async #showFirstSync(progress: Progress, isSettled: boolean, options: AbortOptions): Promise<boolean> {
+    const { pinned, total } = progress
+    if (this.#line === undefined) return false
+    if (isSettled) {
       this.#line.clear()
       this.#line = undefined
       return false

@@ -1,12 +1,15 @@
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
-import type { SyncProgressInfo } from '@ipfs-cluster/api'
+import type { SizedPin, SyncProgressInfo } from '@ipfs-cluster/api'
+import type { Page } from '@ipfs-cluster/client'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { formatProgress, progressOf, ProgressLog } from '../../src/pinset/progress.ts'
 
 function syncAt(state: SyncProgressInfo['state']): () => Promise<SyncProgressInfo> {
   return async () => ({ state, highestHeight: 100 }) as SyncProgressInfo
 }
+
+const allocationPage = async (): Promise<Page<SizedPin>> => ({ items: [] })
 
 describe('the progress of a follower', () => {
   it.each([
@@ -26,7 +29,9 @@ describe('the progress of a follower', () => {
     let now = 0
     const log = new ProgressLog({
       log: nullLogger.forComponent('x'),
+      peerId: 'a',
       client: {
+        allocationPage,
         sync: syncAt('complete'),
         pinCounts: async () => {
           now += 2000
@@ -50,8 +55,10 @@ describe('the progress of a follower', () => {
     ]
     const log = new ProgressLog({
       log: { ...nullLogger.forComponent('x'), info: (text) => void output.push(`log ${text}`) },
-      line: { show: (text) => void output.push(text()), clear: () => {} },
+      line: { show: (text) => void output.push(String(text())), clear: () => {} },
+      peerId: 'a',
       client: {
+        allocationPage,
         sync: syncAt('complete'),
         pinCounts: async () => ({ peer: 'a', statuses: rounds.shift() ?? {}, comparedAt: Time.ZERO })
       },
@@ -70,8 +77,10 @@ describe('the progress of a follower', () => {
     const states: SyncProgressInfo['state'][] = ['syncing', 'complete', 'syncing']
     const log = new ProgressLog({
       log: { ...nullLogger.forComponent('x'), info: (text) => void output.push(text) },
-      line: isTerminal ? { show: (text) => void output.push(text()), clear: () => {} } : undefined,
+      line: isTerminal ? { show: (text) => void output.push(String(text())), clear: () => {} } : undefined,
+      peerId: 'a',
       client: {
+        allocationPage,
         sync: () => syncAt(states[0] ?? 'complete')(),
         pinCounts: async () => ({ peer: 'a', statuses: { pinned: 4 }, comparedAt: Time.ZERO })
       },
@@ -88,7 +97,9 @@ describe('the progress of a follower', () => {
       log: { ...nullLogger.forComponent('x'), info: () => void lines.push('log') },
       line: { show: () => void lines.push('line'), clear: () => {} },
       hasShare: true,
+      peerId: 'a',
       client: {
+        allocationPage,
         sync: syncAt('complete'),
         pinCounts: async () => ({ peer: 'a', statuses: { pinned: state.pinned }, comparedAt: Time.ZERO })
       },
@@ -102,12 +113,37 @@ describe('the progress of a follower', () => {
     expect(lines).toEqual(['line', 'line', 'line', 'line', 'log'])
   })
 
+  it.each([
+    [{}, 0, 'the cluster has no pins'],
+    [{ remote: 7 }, 0, 'none of the pins of the cluster (7) is for followers'],
+    [{ remote: 7 }, 1, 'no pin for followers fits in the storage budget']
+  ])('ends with one log line if there is nothing to store: %j, %d for followers', async (statuses, offered, reason) => {
+    const output: string[] = []
+    let now = 0
+    const log = new ProgressLog({
+      log: { ...nullLogger.forComponent('x'), info: (text) => void output.push(text) },
+      line: { show: () => void output.push('line'), clear: () => {} },
+      peerId: 'a',
+      client: {
+        allocationPage: async () => ({ items: Array<SizedPin>(offered) }),
+        sync: syncAt('complete'),
+        pinCounts: async () => ({ peer: 'a', statuses, comparedAt: Time.ZERO })
+      },
+      ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) },
+      now: () => now
+    })
+    for (; now < 15_000; now += 3000) await log.logProgress()
+    expect(output).toEqual(['line', 'line', expect.stringContaining(`there is nothing to store: ${reason}`)])
+  })
+
   it('is logged when it has changed, and from time to time for large pins', async () => {
     const lines: string[] = []
     const state = { pinned: 0, total: 0, repoSize: 0n, now: 0 }
     const log = new ProgressLog({
       log: { ...nullLogger.forComponent('x'), info: (line) => lines.push(line) },
+      peerId: 'a',
       client: {
+        allocationPage,
         sync: syncAt('complete'),
         pinCounts: async () => {
           const { pinned, total } = state
