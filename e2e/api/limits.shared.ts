@@ -270,6 +270,8 @@ export const PROBES: Readonly<Record<LimitName, Readonly<Record<string, Probe>>>
       return await command(target, ['pin', 'import', '--from', `kubo=http://127.0.0.1:${port}`])()
     }
   },
+  // The input is the pinset, which the other probes share. The tests of the totals cover this limit.
+  totalGroups: {},
   proxyArguments: {
     // So many pins take minutes. A mistake in the last argument shows that the peer has read all of them.
     'pin add': (target, size) => async () => {

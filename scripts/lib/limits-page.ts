@@ -36,13 +36,14 @@ export const LIMIT_ROWS: Readonly<Record<LimitName, LimitRow>> = {
   },
   requestBody: { input: 'JSON body of a request', status: 400, source: '`pin set`, Pinning Service API' },
   batchLine: { input: 'Line of a batch', status: 400, source: '`POST /pins/batch`, `pin import`' },
-  listLine: { input: 'Line of a list of CIDs', unit: 'characters', source: '`pin add -`, `pin set -`, `pin rm -`' },
+  listLine: { input: 'Line of a list of pins', unit: 'characters', source: '`pin add -`, `pin set -`, `pin rm -`' },
   importedPin: { input: 'Pin in an exported pinset', unit: 'characters', source: '`state import`' },
   listedPin: {
-    input: 'Pin in the listing of another cluster or of Kubo',
+    input: 'Row of CSV, or pin in the listing of another cluster or of Kubo',
     unit: 'characters',
     source: '`pin import --from`'
   },
+  totalGroups: { input: 'Groups of a total', unit: 'values', status: 413, source: '`pin ls --by`' },
   proxyArguments: {
     input: 'Arguments in the body of a request to the IPFS proxy, and roots of an import',
     unit: 'entries',

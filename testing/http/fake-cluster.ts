@@ -122,9 +122,12 @@ export class FakeCluster implements Cluster {
   })
   readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
+  readonly filterOwned: Cluster['filterOwned'] = async () => new Set()
   readonly mayHaveOwners: Cluster['mayHaveOwners'] = () => false
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
+    bytesOf: async (pins) => pins.map(() => undefined),
+    overheadsOf: async (pins) => pins.map(() => 1),
     async *measure(cid) {
       if (cid !== undefined) yield { ...emptyPin(cid), size: 1 }
     }

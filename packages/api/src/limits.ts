@@ -33,6 +33,8 @@ export const LIMITS = {
   importedPin: 16 * MIB,
   /** Characters of an entry in the listing of a source of `pin import`. */
   listedPin: MIB,
+  /** Groups in the totals of pins. */
+  totalGroups: 10_000,
   /** Arguments in the body of a request to the IPFS proxy, and roots in an import. */
   proxyArguments: 100_000,
   /** CIDs in a query for missing blocks. */

@@ -2,35 +2,42 @@ import { cidToText, defaultPinOptions, pinChangesToJSON, PinOptions, stringify }
 import type { JsonObject, PinChanges } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 
+interface BatchTarget {
+  readonly cid: CID
+  /** Reports the result without changing the pinset. @default false */
+  readonly dryRun?: boolean | undefined
+}
+
 /** Adds a pin. Absent options get their defaults. */
-export interface BatchPin extends Partial<PinOptions> {
+export interface BatchPin extends BatchTarget, Partial<PinOptions> {
   /** `add` overwrites an existing pin, and `create` returns it unchanged. @default 'add' */
   readonly op?: 'add' | 'create'
   readonly keep?: false
-  readonly cid: CID
 }
 
 /** Adds or changes a pin. Absent options keep the values of an existing pin. */
-export interface BatchKeep extends PinChanges {
+export interface BatchKeep extends BatchTarget, PinChanges {
   readonly op?: 'add'
   readonly keep: true
-  readonly cid: CID
 }
 
 /** Changes options of an existing pin. Absent options stay as they are. */
-export interface BatchSet extends PinChanges {
+export interface BatchSet extends BatchTarget, PinChanges {
   readonly op: 'set'
-  readonly cid: CID
+  /**
+   * Ignores each option that has its current value. Otherwise, stating a placement again makes it the choice of an
+   * operator.
+   *
+   * @default false
+   */
+  readonly skipsEqual?: boolean
 }
 
 /** Removes a pin. */
-export interface BatchRemoval {
+export interface BatchRemoval extends BatchTarget {
   readonly op: 'rm'
-  readonly cid: CID
   /** Also removes the pin for all users and aliases. @default false */
   readonly force?: boolean | undefined
-  /** Reports the result without removing the pin. @default false */
-  readonly dryRun?: boolean | undefined
 }
 
 export type BatchChange = BatchPin | BatchKeep | BatchSet | BatchRemoval
@@ -58,15 +65,14 @@ export async function* batchLines(
 }
 
 function lineOf(change: BatchChange): string {
-  return `${stringify({ cid: cidToText(change.cid), ...documentOf(change) })}\n`
+  return `${stringify({ cid: cidToText(change.cid), ...documentOf(change), ...(change.dryRun && { dry_run: true }) })}\n`
 }
 
 function documentOf(change: BatchChange): JsonObject {
-  if (change.op === 'rm')
-    return { op: 'rm', ...(change.force && { force: true }), ...(change.dryRun && { dry_run: true }) }
+  if (change.op === 'rm') return { op: 'rm', ...(change.force && { force: true }) }
   if (change.op === 'set') {
     const { op, cid: _, ...changes } = change
-    return { op, ...pinChangesToJSON(changes) }
+    return { op, ...pinChangesToJSON(changes), ...(change.skipsEqual && { skip_equal: true }) }
   }
   if (change.keep === true) {
     const { op: _op, cid: _cid, keep, ...changes } = change

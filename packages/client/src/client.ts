@@ -37,6 +37,7 @@ import {
   pinChangesToJSON,
   PinCountsInfo,
   PinsetCount,
+  PinTotals,
   pinOptionsToQuery,
   Privacy,
   RebalancePlanInfo,
@@ -92,8 +93,8 @@ import type { BatchChange } from './batch.ts'
 import { DenylistClient } from './denylist.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
 import { TransportError } from './errors.ts'
-import { pageQuery } from './listing.ts'
-import type { Page, PageOptions } from './listing.ts'
+import { pageQuery, selectionQuery } from './listing.ts'
+import type { Page, PageOptions, PinSelection } from './listing.ts'
 import { AliasClient } from './aliases.ts'
 import { PolicyClient } from './policies.ts'
 import { queryOf } from './query.ts'
@@ -505,18 +506,36 @@ export class ClusterClient {
     return this.#requester.document('DELETE', target, RemovedPin, options)
   }
 
-  /** Lists the pinset, or the pins of some types. @throws RangeError if the filter is empty */
+  /**
+   * Lists the pinset, or the pins of some types.
+   *
+   * @param options - Go peers ignore the selection. Sorting by time needs {@link allocationPage}
+   * @throws RangeError if the filter is empty
+   */
   allocations(
     filter: readonly PinType[] = ['all'],
-    options: SizeOptions & ListingOptions = {}
+    options: SizeOptions & ListingOptions & PinSelection = {}
   ): AsyncIterable<SizedPin> {
-    const path = `/allocations?${encodeQuery(Object.entries({ filter: typesOf(filter), ...detailsOf(options) }))}`
+    const path = `/allocations?${selectionQuery(options, { filter: typesOf(filter), ...detailsOf(options) })}`
     return this.#requester.stream('GET', path, options.lazyCids ? withLazyCid(SizedPin) : SizedPin, options)
   }
 
   /** Returns the number of pins in the pinset, without a scan. Not available on Go peers. */
   async allocationCount(options: AbortOptions = {}): Promise<number> {
     return (await this.#requester.document('GET', '/allocations/count', PinsetCount, options)).count
+  }
+
+  /**
+   * Sums the sizes of the selected pins. Not available on Go peers.
+   *
+   * @param options - `by` also sums for each owner, policy or value of a metadata key
+   */
+  async allocationTotals(
+    options: AbortOptions &
+      Omit<PinSelection, 'order'> & { by?: 'owner' | 'policy' | `metadata.${string}` | undefined } = {}
+  ): Promise<PinTotals> {
+    const path = `/allocations/totals?${selectionQuery(options, { by: options.by })}`
+    return this.#requester.document('GET', path, PinTotals, options)
   }
 
   /** Returns one pin. Throws ApiError with status 404 if the CID is not in the pinset. */
@@ -539,14 +558,15 @@ export class ClusterClient {
    * Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`, except on the trusted peers
    * that report an unfinished unpin.
    *
-   * @param options - `counted` requests what `verdictOf` needs, and `checkRoot` requests `missingRoot`
+   * @param options - `counted` requests what `verdictOf` needs, `checkRoot` requests `missingRoot`, and `details` the progress on each peer
    */
   async status(
     cid: CID,
-    options: LocalOptions & { counted?: boolean; checkRoot?: boolean } = {}
+    options: LocalOptions & { counted?: boolean; checkRoot?: boolean; details?: boolean } = {}
   ): Promise<CountedPinInfo> {
-    const { local = false, counted = false, checkRoot = false } = options
-    const path = `/pins/${cidToText(cid)}?local=${local}${counted ? '&counted=true' : ''}${checkRoot ? '&check-root=true' : ''}`
+    const { local = false, counted, checkRoot, details } = options
+    const extras = Object.entries({ counted, 'check-root': checkRoot, details }).filter(([, isSet]) => isSet)
+    const path = `/pins/${cidToText(cid)}?local=${local}${extras.map(([name]) => `&${name}=true`).join('')}`
     return this.#requester.document('GET', path, CountedPinInfo, options)
   }
 

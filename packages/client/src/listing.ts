@@ -15,8 +15,11 @@ export interface PinSelection {
   readonly peer?: PeerId
   /** Lists the pins of this user, with their own names. Cannot be combined with `replicas`. @default the pinset */
   readonly owner?: string
-  /** Sorts by key, which reads only the page, or by time, which scans the whole pinset. @default 'key' */
-  readonly order?: 'key' | 'newest' | 'oldest'
+  /** Includes only pins of a known size, within these inclusive bounds in bytes. @default all pins */
+  readonly minSize?: number
+  readonly maxSize?: number
+  /** Sorts by key, which reads only the page, or by time or size, which scans the whole pinset. @default 'key' */
+  readonly order?: 'key' | 'newest' | 'oldest' | 'largest'
 }
 
 /** Selects a page of a listing. */
@@ -42,10 +45,20 @@ const DEFAULT_LIMIT = 100
  * @param more - additional query parameters
  */
 export function pageQuery(options: PageOptions, more: Readonly<Record<string, string>>): string {
-  const { name, match, metadata = {}, replicas, peer, owner, order, limit = DEFAULT_LIMIT, cursor } = options
-  const params = new Map<string, string>([...Object.entries(more), ['limit', String(limit)]])
-  for (const [key, value] of Object.entries({ name, match, replicas: replicas?.join(), peer, owner, order, cursor }))
-    if (value !== undefined) params.set(key, value)
+  const { limit = DEFAULT_LIMIT, cursor } = options
+  return selectionQuery(options, { ...more, limit, cursor })
+}
+
+/** Like {@link pageQuery}, without a page. */
+export function selectionQuery(
+  selection: PinSelection,
+  more: Readonly<Record<string, string | number | undefined>>
+): string {
+  const { name, match, metadata = {}, replicas, peer, owner, order, minSize, maxSize } = selection
+  const sizes = { 'min-size': minSize, 'max-size': maxSize }
+  const given = { ...more, name, match, replicas: replicas?.join(), peer, owner, order, ...sizes }
+  const params = new Map<string, string>()
+  for (const [key, value] of Object.entries(given)) if (value !== undefined) params.set(key, String(value))
   for (const [key, value] of Object.entries(metadata)) params.set(`meta-${key}`, value)
   return encodeQuery(params)
 }

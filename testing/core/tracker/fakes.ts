@@ -136,7 +136,7 @@ export class FakeState implements PinState {
   }
 
   async countByCreation(): Promise<number> {
-    throw new Error('not part of this fake')
+    return [...this.#pins.values()].filter(({ type }) => type === 'pin' || type === 'meta-pin').length
   }
 
   async pinsPerPeer(): Promise<Map<string, number>> {

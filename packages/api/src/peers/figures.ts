@@ -5,6 +5,9 @@ import type { Overview, PeerOverview } from './overview.ts'
 /** Threshold in bytes. Kubo reports a larger storage limit than this if its storage is unlimited. */
 const UNLIMITED = 2n ** 60n
 
+/** Days beyond which a forecast means nothing. */
+const MAX_FORECAST_DAYS = 3650
+
 /**
  * Counts the pins and shards of a peer. For a follower, returns the number that it reports to store, or undefined
  * without a report. For another peer, returns the number allocated to it, plus the pins for every peer unless the peer
@@ -33,11 +36,16 @@ export interface ClusterStorage {
   readonly unreported: number
 }
 
-/** Sums the storage of the trusted peers. Volunteers, and drained peers that have stopped, do not count. */
-export function storageOf({ peer: self, peers }: Pick<Overview, 'peer' | 'peers'>): ClusterStorage {
-  const members = peers.filter(
+/** The trusted peers whose storage counts: neither volunteers, nor drained peers that have stopped. */
+export function storingPeers({ peer: self, peers }: Pick<Overview, 'peer' | 'peers'>): PeerOverview[] {
+  return peers.filter(
     (peer) => (peer.id === self || (peer.trust === 'trusted' && peer.share === undefined)) && !isRetired(peer)
   )
+}
+
+/** Sums the storage of the {@link storingPeers}. */
+export function storageOf(overview: Pick<Overview, 'peer' | 'peers'>): ClusterStorage {
+  const members = storingPeers(overview)
   const known = members.filter(({ repoSize, storageMax }) => repoSize !== undefined && storageMax !== undefined)
   const sum = (key: 'repoSize' | 'storageMax'): bigint => known.reduce((total, peer) => total + (peer[key] ?? 0n), 0n)
   return {
@@ -59,6 +67,47 @@ export function countPeers(peers: readonly PeerOverview[]): { up: number; member
   const members = peers.filter(({ trust, allocated }) => trust !== 'follower' || allocated > 0)
   const up = members.filter(isUp).length
   return { up, members: members.length, followers: peers.filter(isUp).length - up }
+}
+
+/** Counts the followers that are up, but have nothing to store because no pin is allocated to them or to every peer. */
+export function countIdleFollowers({ pins, peers }: Pick<Overview, 'pins' | 'peers'>): number {
+  if (pins.total === 0 || pins.allocatedEverywhere > 0) return 0
+  return peers.filter(({ trust, state, allocated }) => trust === 'follower' && state === 'up' && allocated === 0).length
+}
+
+/** Describes a forecast for people. Each text continues its label. */
+export function forecastTexts(
+  { forecast, peers }: Pick<Overview, 'forecast' | 'peers'>,
+  formatBytes: (bytes: number) => string
+): [label: string, text: string][] {
+  if (forecast === undefined) return []
+  const {
+    replicas,
+    isCoded,
+    usableBytes,
+    growthBytes = 0,
+    growthDays,
+    state,
+    daysUntilFull = 0,
+    unknownPeers
+  } = forecast
+  const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+  const spread = replicas < 0 ? 'on every peer' : `with ${counted(replicas, isCoded ? 'shard' : 'replica')}`
+  const isUnlimited = peers.some((peer) => peer.storageMax !== undefined && storageLimitOf(peer) === undefined)
+  const growth = `${growthBytes < 0 ? '-' : '+'}${formatBytes(Math.abs(growthBytes))}`
+  const first = peers.find(({ id }) => id === forecast.firstFull)
+  const days = daysUntilFull > MAX_FORECAST_DAYS ? 'more than 10 years' : counted(Math.ceil(daysUntilFull), 'day')
+  const others = unknownPeers === 0 ? '' : `. Unknown for ${counted(unknownPeers, 'other peer')}`
+  const outlooks: Record<string, string> = {
+    filling: `${first?.peername || forecast.firstFull} ${daysUntilFull === 0 ? 'is full now' : `in ${days}`}${others}`,
+    steady: 'none at the current rate'
+  }
+  const noSpace = isUnlimited ? 'no limit' : 'unknown'
+  return [
+    ['Usable space', usableBytes === undefined ? noSpace : `${formatBytes(usableBytes)} ${spread}`],
+    ['Growth', growthDays === undefined ? 'unknown' : `${growth} in ${counted(growthDays, 'day')}, including replicas`],
+    ['First full peer', outlooks[state] ?? 'unknown until each peer has reported its storage on 7 days']
+  ]
 }
 
 type DrainFigures = Pick<PeerOverview, 'schedulingState' | 'allocated' | 'retained'>

@@ -321,11 +321,13 @@ export const BatchResult = struct(
     line: field('line', refine(integer, { minimum: 1 })),
     /** The pin after the change. For an `rm` operation, this is the removed pin. */
     pin: optional('pin', absentable(RemovedPin)),
-    /** The previous version of the pin, if the change overwrote its options or its expiry. */
+    /** The previous version of the pin, if the change overwrote its options or its expiry, or was a dry run. */
     replaced: optional('replaced', absentable(Pin)),
     error: optional('error', absentable(ErrorBody)),
     /** Code of the error, such as `ERR_NOT_PINNED`. */
-    errorCode: optional('error_code', absentable(text))
+    errorCode: optional('error_code', absentable(text)),
+    /** Name of the existing pin whose change has failed. Omitted if it has none. */
+    name: optional('name', absentable(text))
   },
   { oneOf: [{ required: ['pin'] }, { required: ['error'] }] }
 )

@@ -4,6 +4,7 @@ import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { CodedOverview } from '../pins/erasure.ts'
 import { SizeTotal } from '../pins/size.ts'
+import { StorageForecast } from './forecast.ts'
 
 /** Replicas reported by untrusted peers, such as followers. Pins allocated to every peer are not counted. */
 export interface UntrustedReplicas extends Infer<typeof UntrustedReplicas> {}
@@ -233,6 +234,8 @@ export const Overview = struct('Overview', {
   failedPins: optional('failed_pins', absentable(integer)),
   /** Total size of all pins, including erasure-coded pins. Omitted on followers. */
   size: optional('size', absentable(SizeTotal)),
+  /** The usable disk space, its growth, and when it will be used up. Omitted on followers. */
+  forecast: optional('forecast', absentable(StorageForecast)),
   /**
    * Counts of erasure-coded pins, which are not included in the `pins` field. Omitted until the peer has checked every
    * erasure-coded pin.

@@ -17,6 +17,20 @@ export function withPinChanges(pin: Pin, { metadata, ...options }: PinChanges): 
   }
 }
 
+/** Returns the changes without the options and the metadata entries that a pin has already. */
+export function withoutEqual(pin: Pin, { metadata, ...options }: PinChanges): PinChanges {
+  // The same time can be written in several zones, and a list without entries can be null.
+  const differs = (name: keyof typeof options): boolean =>
+    name === 'expireAt'
+      ? options.expireAt?.seconds !== pin.expireAt.seconds
+      : String(options[name] ?? '') !== String(pin[name] ?? '')
+  const entries = Object.entries(metadata ?? {}).filter(([key, value]) => (pin.metadata?.[key] ?? null) !== value)
+  return {
+    ...Object.fromEntries(Object.entries(options).filter(([name]) => differs(name as keyof typeof options))),
+    ...((entries.length > 0 || metadata === null) && { metadata: metadata && Object.fromEntries(entries) })
+  }
+}
+
 function mergeMetadata(
   before: Pin['metadata'],
   changes: NonNullable<PinChanges['metadata']> | null

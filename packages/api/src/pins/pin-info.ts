@@ -15,6 +15,8 @@ export const PinDetail = struct('PinDetail', {
   queueLength: optional('queue_length', integer),
   /** Number of blocks that the IPFS node has fetched or found locally so far. */
   blocks: optional('blocks', integer),
+  /** Bytes of those blocks in the current attempt. Omitted if the IPFS node does not report them. */
+  bytes: optional('bytes', absentable(integer)),
   /** Time when the last block arrived. Unset if no block has arrived yet. */
   lastProgress: optional('last_progress', time),
   /** Error message of the last failed attempt, if any. */

@@ -13,9 +13,12 @@ const BATCH_SIZE = 1000
 const DEFAULT_AVERAGE = 1 << 20
 
 /** True for a pin that has a size record. A direct pin has none, because it covers only the root of the DAG. */
-export function isMeasurable({ type, maxDepth }: Pin): boolean {
+export function isMeasurable({ type, maxDepth }: Pick<Pin, 'type' | 'maxDepth'>): boolean {
   return type === 'meta-pin' || (type === 'pin' && maxDepth !== 0)
 }
+
+/** A pin by its key in the pinset. */
+export type KeyedPin = Pick<Pin, 'type' | 'maxDepth'> & { readonly key: string }
 
 /** Reads the sizes of pins from the records. */
 export class RecordedSizes implements PinSizes {
@@ -32,6 +35,12 @@ export class RecordedSizes implements PinSizes {
       if (pin.type === 'shard-pin') return { ...pin, size: pin.shardSize }
       return isMeasurable(pin) ? { ...pin, size: recorded[i]?.bytes } : pin
     })
+  }
+
+  async bytesOf(pins: readonly KeyedPin[], options?: AbortOptions): Promise<(number | undefined)[]> {
+    const keys = pins.map(({ key }) => key)
+    const recorded = await this.#records.getMany(SIZES, keys, options)
+    return pins.map((pin, i) => (isMeasurable(pin) ? recorded[i]?.bytes : undefined))
   }
 
   async *attachAll(pins: AsyncIterable<Pin>, options?: AbortOptions): AsyncGenerator<SizedPin> {

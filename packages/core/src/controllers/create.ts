@@ -89,7 +89,7 @@ export function createControllers(
     { interval, isFollower }
   )
   const sizes = new Sizes(
-    { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, coordination },
+    { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, coordination, peerTable, holdings },
     init
   )
   const transitions = new Transitions(
@@ -117,6 +117,7 @@ export function createControllers(
   runtime.add(ipnsSigningController({ peerId, records, table, publishing, removalGate }))
   runtime.add(ipnsPublishingController({ peerId, records, table, publishing, removalGate }))
   runtime.add(sizes.controller)
+  runtime.add(sizes.survey)
   runtime.add(scrub)
   runtime.add(
     acceptedLossController({ log, events, records, losses, damaged, ipfs, tracker, holdings, peerTable, coordination })

@@ -28,6 +28,7 @@ import { isCodedShard, Ledger } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import { isRemotePin } from '../tracker/index.ts'
+import { READ_SHARE } from './defaults.ts'
 import type { Attempt, Controller } from './runtime/index.ts'
 import type { Queue } from './runtime/interface.ts'
 
@@ -36,9 +37,6 @@ const DEFAULT_INTERVAL = 30 * DAY
 
 /** Milliseconds that a round may take even with a shorter interval. */
 const MIN_OVERDUE = DAY
-
-/** Share of the time that is spent on reading. Verifying 1 TiB takes about two days. */
-const READ_SHARE = 0.05
 
 /** Milliseconds between two checks for known damage and a due round. They follow the interval within these limits. */
 const CHECK_INTERVAL = { min: 1000, max: 10 * 60_000 }

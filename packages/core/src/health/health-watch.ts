@@ -12,6 +12,8 @@ export interface HealthWatchComponents {
   localState(options: AbortOptions): Promise<ClusterState>
   /** Called with the state of each round, before its checks. */
   onState?: ((state: ClusterState) => void) | undefined
+  /** Further work of each round, which may query other peers. */
+  afterRound?: ((state: ClusterState, options: AbortOptions) => Promise<void>) | undefined
   /** Called when a check changes its state. The state before the first round counts as `ok`. */
   onCheckChanged?: ((check: HealthCheck, previous: string) => void) | undefined
   /** Called after each round, with the checks whose state is known. */
@@ -57,7 +59,11 @@ export class HealthWatch implements Startable {
       name: 'health-checks',
       interval,
       delay: settleTime,
-      run: async (signal) => this.#record(await components.localState({ signal })),
+      run: async (signal) => {
+        const state = await components.localState({ signal })
+        this.#record(state)
+        await components.afterRound?.(state, { signal })
+      },
       onError: (err) => components.log.error(`could not check the health of the cluster: ${messageOf(err)}`)
     })
   }

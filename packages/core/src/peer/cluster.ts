@@ -102,6 +102,8 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
       Promise.all(
         cids.map(async (cid) => (refusalOf(caller, 'cluster:read') === undefined ? useCases.owners.list(cid) : []))
       ),
+    filterOwned: async (keys) =>
+      refusalOf(caller, 'cluster:read') === undefined ? useCases.owners.filter(keys) : new Set(),
     mayHaveOwners: () => useCases.owners.mayExist,
     policies: policiesView(useCases, gate),
     aliases: aliasesView(useCases, gate, (path, options) => useCases.pinning.resolve(path, options)),
@@ -402,7 +404,7 @@ function erasureView({ erasure }: UseCases, { stream }: Gate): Cluster['erasure'
 
 function sizesView({ sizes, pinning }: UseCases, { stream }: Gate): Cluster['sizes'] {
   return {
-    ...reads(sizes, 'attach'),
+    ...reads(sizes, 'attach', 'bytesOf', 'overheadsOf'),
     measure: (cid, options) =>
       stream({ kind: 'measure', cid }, options, () => {
         pinning.checkWritable()

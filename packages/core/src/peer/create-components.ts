@@ -202,7 +202,9 @@ export function createTracking(
   const identity = new IpfsIdentity(ipfs)
   const budget = followerMode ? init.volunteer : undefined
   const isBehind = (): boolean => lacksChanges(consensus)
-  const share = budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, tracker: () => tracker }, budget)
+  const recordedSize: UseCases['querySize'] = (cid, options) => later.useCases().querySize(cid, options)
+  const share =
+    budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, recordedSize, tracker: () => tracker }, budget)
   const checkRelease: ReleaseCheck = async (pin, options) => {
     const { damageReports, checkRelease: checkOthers } = later.useCases()
     const doubt = await damageReports.doubtOfLoss(pin.cid, options)

@@ -163,6 +163,8 @@ export interface Cluster {
   unpinPath(path: string, options?: UnpinCidOptions): Promise<RemovedPin>
   /** Up to 100 users and aliases that keep each CID pinned. Empty lists for a caller without `cluster:read`. */
   owners(cids: readonly CID[]): Promise<PinOwner[][]>
+  /** Returns the pin keys for which {@link owners} may list an owner, with one lookup. */
+  filterOwned(keys: readonly string[]): Promise<Set<string>>
   /** False if {@link owners} is empty for every CID, so that a search can skip the lookups. */
   mayHaveOwners(): boolean
   /** Pins that the cluster will remove once their successors are replicated. See {@link PinCidOptions.supersedes}. */

@@ -75,6 +75,14 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('volunteer_coverage_ratio', () => coverageOf(reportedShares(useCases.metrics)).coverage)
   gauge('pins_bytes', async () => (await useCases.sizes.recorded()).bytes)
   gauge('pins_sized', async () => (await useCases.sizes.recorded()).count)
+  const { storage } = useCases.members
+  gauge('storage_used_bytes', () => storage.storedBytes ?? NaN)
+  gauge('storage_usable_bytes', () => storage.latest?.usableBytes ?? NaN)
+  gauge('storage_growth_bytes', () => storage.latest?.growthBytes ?? NaN)
+  gauge(
+    'storage_days_until_full',
+    () => storage.latest?.daysUntilFull ?? (storage.latest?.state === 'steady' ? Infinity : NaN)
+  )
   gauge('pins_retained', () => tracker.operationTotals().retained)
   gauge('denylist_file_rules', () => useCases.denials.fileRules)
   metrics.registerCounter('ipfscluster_denylist_refusals_total', { calculate: () => useCases.denials.refusals })

@@ -59,8 +59,9 @@ export function extensionServices({
   facts,
   invitations,
   edits,
-  recipients
-}: Pick<UseCases, 'local' | 'removalGate' | 'facts' | 'invitations' | 'edits' | 'recipients'> & {
+  recipients,
+  sizes
+}: Pick<UseCases, 'local' | 'sizes' | 'removalGate' | 'facts' | 'invitations' | 'edits' | 'recipients'> & {
   consensus: Pick<Consensus, 'syncFrom'>
 }): ServedService[] {
   const forPrivateNode = async ({ caller, signal }: RpcContext): Promise<LocalMember> => {
@@ -118,6 +119,7 @@ export function extensionServices({
       Release: ([cid]) => local.release(cid),
       Sample: (cid, { signal }) => local.status(cid, { proof: 'sample', signal }),
       Confirm: (cid, { signal }) => local.status(cid, { proof: 'verification', signal }),
+      Size: async (cid, { signal }) => (await sizes.sharedSize(cid, { signal })) ?? 0,
       Verify: ({ cid, run }, { signal }) => local.verify(cid, { run: run || undefined, signal }),
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}

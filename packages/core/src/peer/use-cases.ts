@@ -1,3 +1,4 @@
+import { defaultPinOptions } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -24,6 +25,7 @@ import { peerDirectory } from '../members/directory.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { Member } from '../members/member.ts'
 import { withoutRemovedPeers } from '../members/metrics.ts'
+import { querySize } from '../members/rpc/query-size.ts'
 import { createOperations } from '../operations/create.ts'
 import type { LowerParts, OperationsParts } from '../operations/create.ts'
 import { releaseCheck } from '../operations/pin/confirmations.ts'
@@ -73,6 +75,8 @@ export interface UseCases
   readonly readiness: Readiness
   readonly recoverLocal: Cluster['recoverLocal']
   readonly confirmed: ConfirmedPins
+  /** See {@link querySize}. */
+  readonly querySize: (cid: CID, options: AbortOptions) => Promise<number | undefined>
   /** Checks whether the pin tracker of this peer may release retained content. */
   readonly checkRelease: ReleaseCheck
 }
@@ -131,6 +135,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     log: logger.forComponent('cluster'),
     metrics: withoutRemovedPeers(metrics, schedulingStates),
     recoverLocal: (cid, options) => recoverLocal(operations.pinning, local, cid, options),
+    querySize: (cid, options) => querySize(components, cid, options),
     confirmed: confirmedPins({
       state: consensus.state,
       confirmations: operations.confirmations,
@@ -210,6 +215,7 @@ function createReports(
       repair,
       health,
       policySurvey,
+      defaultPlacement: () => policies.defaultPolicy ?? pinning.withFactors(defaultPinOptions()),
       onCheckChanged: (check, previous) => events.emit('check:changed', { ...check, previous, peer: peerId }),
       onChecks: (checks) => webhooks.publisher.onChecks(checks, isSharedCheck)
     },

@@ -34,6 +34,8 @@ const LEDGERS = {
   peering: { sync: false },
   /** The progress of the periodic verification. */
   scrub: { sync: false },
+  /** A daily sample of the bytes that each trusted peer stores. */
+  storage: { sync: false },
   /** The time at which each token was last used on this peer. */
   'token-use': { sync: false },
   /** The running time by which the trash ages. */

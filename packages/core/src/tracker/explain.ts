@@ -16,12 +16,14 @@ export interface OperationContext {
   now: Time
   /** Why no block arrives, according to the IPFS node. */
   stall?: string | undefined
+  /** Bytes that the running call has fetched. */
+  bytes?: number | undefined
 }
 
 /** Explains the state of an operation. */
 export function operationDetail(operation: Operation, circumstances: OperationContext): PinDetail {
   const { phase, blocks, progressAt, error } = operation
-  const { place, waiting, retryIn, now } = circumstances
+  const { place, waiting, retryIn, now, bytes } = circumstances
   const isRetained = operation.retainedAt !== undefined
   const isWaiting = phase === 'queued' && !isRetained
   return {
@@ -31,6 +33,7 @@ export function operationDetail(operation: Operation, circumstances: OperationCo
     queuePlace: isWaiting ? place : 0,
     queueLength: isWaiting ? waiting : 0,
     blocks,
+    ...(bytes !== undefined && { bytes }),
     lastProgress: progressAt,
     lastError: isRetained ? '' : error,
     nextTry: phase === 'error' ? later(now, retryIn) : Time.ZERO

@@ -746,7 +746,7 @@ export class StatelessTracker implements PinTracker {
       waiting: operations.waitingWith(operation),
       retryIn: Math.max(0, operation.retryAt - performance.now()),
       now: Time.now(),
-      stall: this.#runner.stallOf(operation)
+      ...this.#runner.reportOf(operation)
     })
   }
 

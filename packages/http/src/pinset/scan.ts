@@ -1,5 +1,5 @@
 import { controlKey, parseCid, quote, Time } from '@ipfs-cluster/api'
-import type { AllocatedPin, PeerId, PinType, Requirement } from '@ipfs-cluster/api'
+import type { AllocatedPin, PeerId, Pin, PinType, Requirement } from '@ipfs-cluster/api'
 import { keyOfCidText } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Cluster } from '@ipfs-cluster/core'
 import { creationTime, typeBitsOf } from '@ipfs-cluster/core/internal-do-not-import/state'
@@ -16,7 +16,7 @@ const REQUESTED = controlKey('isRequested')
 const UNNAMED = '"name":""'
 
 /** A pin that a scan has found. */
-export interface FoundPin extends CreationPlace {
+export interface FoundPin extends CreationPlace, Pick<Pin, 'type' | 'maxDepth'> {
   /** Returns the fields that determine the replicas of the pin. */
   readonly placed: () => AllocatedPin & Requirement
 }
@@ -73,7 +73,7 @@ export async function* scan(
       const entries = new Map(Object.entries(metadata ?? {}))
       const names = [name, ...(ownerNames?.get(cid) ?? [])]
       if (names.some((each) => matches({ name: each, metadata: entries }, created))) {
-        found.push({ key, created, placed: () => placedPin(pin) })
+        found.push({ key, created, type, maxDepth, placed: () => placedPin(pin) })
       }
     }
     if (found.length > 0) yield found

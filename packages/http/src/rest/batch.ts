@@ -1,4 +1,13 @@
-import { BatchResult, ClusterError, isDefined, LIMITS, parseJSON, Pin, pinChangesFromJSON } from '@ipfs-cluster/api'
+import {
+  BatchResult,
+  ClusterError,
+  isDefined,
+  LIMITS,
+  parseJSON,
+  Pin,
+  pinChangesFromJSON,
+  withoutEqual
+} from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PinChanges } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -10,6 +19,8 @@ import { parseArgument } from '../routing/parse-argument.ts'
 import { refuseEmptyMembers } from '../routing/empty-members.ts'
 import { pinChanges } from './openapi/schemas.ts'
 import { cidParameter } from './parameters.ts'
+import { previewChange, previewPin } from './batch-preview.ts'
+import type { PreviewCluster } from './batch-preview.ts'
 import { textLines } from './text-lines.ts'
 import type { TextLine } from './text-lines.ts'
 import { DRY_RUN } from '../routing/strict-query.ts'
@@ -23,7 +34,7 @@ const CONCURRENCY = 1024
  */
 const USER_CONCURRENCY = 16
 
-type BatchCluster = Pick<Cluster, 'pin' | 'changePin' | 'unpin' | 'state'>
+type BatchCluster = Pick<Cluster, 'pin' | 'changePin' | 'unpin'> & PreviewCluster
 
 /**
  * Applies a change for each line and returns the results in the same order. A malformed line gets an error as its
@@ -49,7 +60,8 @@ async function changeLine(cluster: BatchCluster, line: TextLine, request: HttpRe
     return BatchResult.toLine({
       line: line.number,
       error: { code: statusOf(err, { isExtension: true }), message },
-      errorCode: code
+      errorCode: code,
+      name: await nameOf(cluster, line)
     })
   }
 }
@@ -61,31 +73,58 @@ async function change(
 ): Promise<Pick<BatchResult, 'pin' | 'replaced'>> {
   if (text === undefined) throw new ClusterError('ERR_BAD_REQUEST', `the line is longer than ${LIMITS.batchLine} bytes`)
   const document = readObject(text)
-  const { op = 'add', keep = false, cid, ...changes } = document
-  if (op !== 'rm' && Object.keys(changes).some((key) => DRY_RUN.test(key)))
-    throw new ClusterError('ERR_BAD_REQUEST', 'dry_run requires the op "rm"')
+  const { op = 'add', keep = false, cid, dry_run: dryRun = false, ...changes } = document
+  if (typeof dryRun !== 'boolean' || Object.keys(changes).some((key) => DRY_RUN.test(key)))
+    throw new ClusterError('ERR_BAD_REQUEST', 'for a dry run, set dry_run to true')
   switch (op) {
     case 'add': {
       if (keep === true) {
         const target = readCid(cid)
         const given = readChanges(changes)
+        if (dryRun) return previewChange(cluster, target, given, { ...options, create: true })
         const replaced = given.expireAt && (await cluster.state.get(target, options))
         return { pin: await cluster.changePin(target, given, { ...options, create: true }), replaced }
       }
       const pin = readPin(document)
+      if (dryRun) return previewPin(cluster, pin, options)
       const replaced = await cluster.state.get(pin.cid, options)
       return { pin: await cluster.pin(pin.cid, pin, options), replaced }
     }
     case 'create': {
       const pin = readPin(document)
-      return { pin: (await cluster.state.get(pin.cid, options)) ?? (await cluster.pin(pin.cid, pin, options)) }
+      const existing = await cluster.state.get(pin.cid, options)
+      if (existing !== undefined) return { pin: existing }
+      return dryRun ? previewPin(cluster, pin, options) : { pin: await cluster.pin(pin.cid, pin, options) }
     }
     case 'set':
-      return { pin: await cluster.changePin(readCid(cid), readChanges(changes), options) }
+      return setPin(cluster, readCid(cid), changes, { ...options, dryRun })
     case 'rm':
-      return { pin: await cluster.unpin(readCid(cid), { ...options, ...readRemoval(changes) }) }
+      return { pin: await cluster.unpin(readCid(cid), { ...options, dryRun, force: readForce(changes) }) }
     default:
       throw new ClusterError('ERR_BAD_REQUEST', 'op must be "add", "create", "set" or "rm"')
+  }
+}
+
+async function setPin(
+  cluster: BatchCluster,
+  cid: CID,
+  { skip_equal: skipsEqual = false, ...document }: JsonObject,
+  { dryRun, ...options }: AbortOptions & { dryRun: boolean }
+): Promise<Pick<BatchResult, 'pin' | 'replaced'>> {
+  if (typeof skipsEqual !== 'boolean') throw new ClusterError('ERR_BAD_REQUEST', 'skip_equal must be true or false')
+  const existing = skipsEqual ? await cluster.state.get(cid, options) : undefined
+  const changes = existing ? withoutEqual(existing, readChanges(document)) : readChanges(document)
+  if (dryRun) return previewChange(cluster, cid, changes, options)
+  if (existing !== undefined && Object.keys(changes).length === 0) return { pin: existing }
+  return { pin: await cluster.changePin(cid, changes, options) }
+}
+
+/** The name of the pin that a failed line refers to. It only improves the report, so any failure is ignored. */
+async function nameOf({ state }: BatchCluster, { text = '' }: TextLine): Promise<string | undefined> {
+  try {
+    return (await state.get(readCid(readObject(text)['cid'])))?.name || undefined
+  } catch {
+    return undefined
   }
 }
 
@@ -103,13 +142,8 @@ export function readChanges(document: JsonObject): PinChanges {
 }
 
 /** Refuses unknown members, because a misspelled `dry_run` would remove the pin. */
-function readRemoval({
-  force = false,
-  dry_run: dryRun = false,
-  ...rest
-}: JsonObject): Record<'force' | 'dryRun', boolean> {
-  if (typeof force === 'boolean' && typeof dryRun === 'boolean' && Object.keys(rest).length === 0)
-    return { force, dryRun }
+function readForce({ force = false, ...rest }: JsonObject): boolean {
+  if (typeof force === 'boolean' && Object.keys(rest).length === 0) return force
   throw new ClusterError('ERR_BAD_REQUEST', 'the op "rm" accepts only a cid, and the booleans force and dry_run')
 }
 

@@ -23,7 +23,7 @@ const PUBLIC = names(
 )
 const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy peerApis')]
 const READ_OWN =
-  names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation allocationCount
+  names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation allocationCount allocationTotals
     codedStatus events
   getPins getPinByRequestId aliases alias trash`)
 const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')

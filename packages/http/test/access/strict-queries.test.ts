@@ -77,7 +77,7 @@ describe('a route of the Go release', () => {
   it('refuses a malformed value of our parameter', () => expectRefusal('DELETE /pins/bafkqaalb?force=yes', 'force'))
 })
 
-it.each(['dry_run', 'dry-run', 'dryRun'])('refuses a line of a batch that would ignore %s', async (key) => {
+it.each(['dry-run', 'dryRun'])('refuses a line of a batch that would ignore %s', async (key) => {
   const { lines } = await served.root.rest('POST /pins/batch', JSON.stringify({ cid: 'bafkqaalb', [key]: true }))
   expect(lines).toMatchObject([{ error_code: 'ERR_BAD_REQUEST' }])
 })

@@ -188,7 +188,7 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     ['limit=0', 'parameter limit must be between 1 and 1000'],
     ['limit=1001', 'parameter limit must be between 1 and 1000'],
     ['limit=x', 'parameter limit invalid: "x". Use an integer'],
-    ['order=size&limit=1', 'parameter order must be one of key, newest, oldest'],
+    ['order=size&limit=1', 'parameter order must be one of key, newest, oldest, largest'],
     ['order=newest', 'order=newest requires a limit'],
     [
       'replicas=none',

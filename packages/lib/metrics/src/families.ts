@@ -79,6 +79,22 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       help: 'Number of pins whose size is known, excluding shards. Always 0 on followers.'
     },
+    ipfscluster_storage_used_bytes: {
+      type: 'gauge',
+      help: 'Bytes that the IPFS nodes of all trusted peers store. Updated every 10 minutes. NaN if a peer has not responded, and on followers.'
+    },
+    ipfscluster_storage_usable_bytes: {
+      type: 'gauge',
+      help: 'Bytes of new content that fit at the default replication. NaN if unknown or unlimited.'
+    },
+    ipfscluster_storage_growth_bytes: {
+      type: 'gauge',
+      help: 'Change of the bytes that the trusted peers store, over up to 30 days. NaN on the first day.'
+    },
+    ipfscluster_storage_days_until_full: {
+      type: 'gauge',
+      help: 'Days until the first trusted peer is full. +Inf if none grows, and NaN without the samples of 7 days.'
+    },
     ipfscluster_pins_damaged: {
       type: 'gauge',
       help: 'Number of pins and shards on this peer with corrupt or missing blocks that are not repaired yet.'

@@ -7,9 +7,9 @@ import * as Digest from 'multiformats/hashes/digest'
 
 export const randomBlock = (bytes: number): Block => rawBlock(randomBytes(bytes))
 
-/** A root that claims one byte for each of its links. */
-export function falseRoot(children: readonly { cid: CID }[]): Block {
-  const data = dagPb.encode({ Links: children.map(({ cid }) => ({ Hash: cid, Tsize: 1 })) })
+/** A root that claims this many bytes for each of its links. */
+export function falseRoot(children: readonly { cid: CID }[], bytes = 1): Block {
+  const data = dagPb.encode({ Links: children.map(({ cid }) => ({ Hash: cid, Tsize: bytes })) })
   return { cid: CID.createV1(dagPb.code, Digest.create(0x12, hash('sha256', data, 'buffer'))), data }
 }
 

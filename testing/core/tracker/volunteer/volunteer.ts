@@ -20,6 +20,8 @@ class SizedIpfs extends FakeIpfs {
   readonly names = new Map<string, string>()
   /** A pin of these CIDs waits until they are deleted from the set. */
   readonly unavailable = new Set<string>()
+  /** Root blocks that the node can fetch. */
+  readonly rootBlocks = new Map<string, Uint8Array>()
   /** False for Kubo before 0.40. */
   reportsBytes = true
   /** Leaves each pin unanswered after it has taken effect. */
@@ -55,7 +57,9 @@ class SizedIpfs extends FakeIpfs {
   }
 
   override async getBlock(cid: CID): Promise<Uint8Array> {
-    return this.held.has(cid.toString()) ? new Uint8Array(MB) : super.getBlock(cid)
+    return (
+      this.rootBlocks.get(cid.toString()) ?? (this.held.has(cid.toString()) ? new Uint8Array(MB) : super.getBlock(cid))
+    )
   }
 
   async *repoGc(): AsyncIterable<IpfsRepoGc> {
@@ -68,6 +72,8 @@ export class Volunteer implements AsyncDisposable {
   readonly ipfs = new SizedIpfs()
   readonly state = new FakeState()
   readonly pins: readonly Pin[]
+  /** The sizes that the cluster has recorded, by CID. */
+  readonly recorded = new Map<string, number>()
   /** The answer to each request for a safe release. */
   refusal: string | undefined = 'no replica is confirmed'
   maxBacklog: number | undefined
@@ -92,8 +98,9 @@ export class Volunteer implements AsyncDisposable {
     const { state, ipfs } = this
     const common = { state, datastore: this.#datastore }
     const log = nullLogger.forComponent('pintracker')
+    const recordedSize = async (cid: CID): Promise<number | undefined> => this.recorded.get(cid.toString())
     const share = new Share(
-      { ...common, log, ipfs, peerId: this.#name, isBehind: () => false, tracker: () => this.tracker },
+      { ...common, log, ipfs, recordedSize, peerId: this.#name, isBehind: () => false, tracker: () => this.tracker },
       { budget: megabytes * MB, interval: 1, ...init }
     )
     this.share = share

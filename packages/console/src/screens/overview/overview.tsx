@@ -1,4 +1,4 @@
-import { countPeers, storageOf } from '@ipfs-cluster/api'
+import { countIdleFollowers, countPeers, forecastTexts, storageOf } from '@ipfs-cluster/api'
 import type { HealthCheck, Overview, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Bar } from '../../components/bar.tsx'
@@ -203,6 +203,11 @@ function Capacity({ overview }: { overview: Overview }): JSX.Element {
           `${formatShare(bytes, total)} of ${formatBytes(total)} · ${formatBytes(Math.max(0, total - bytes))} free`}
       </p>
       {unreported > 0 && <p class="hint">Excludes {counted(unreported, 'peer')} that did not report.</p>}
+      {forecastTexts(overview, formatBytes).map(([label, text]) => (
+        <p key={label} class="hint">
+          {label}: {text}
+        </p>
+      ))}
     </Card>
   )
 }
@@ -211,6 +216,7 @@ function PeerSummary({ overview }: { overview: Overview }): JSX.Element {
   const isWell = (peer: PeerOverview): number => Number(peerTone(peer) !== 'bad' && peerTone(peer) !== 'warn')
   const peers = overview.peers.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, MAX_PEERS)
   const losses = useLosses(peers)
+  const idle = countIdleFollowers(overview)
   const all = overview.peers.length > MAX_PEERS && <a href={linkTo('peers')}>Show all {overview.peers.length}</a>
   return (
     <Card title="Peers" actions={all}>
@@ -224,6 +230,11 @@ function PeerSummary({ overview }: { overview: Overview }): JSX.Element {
           ...peerFigures(overview)
         ]}
       />
+      {idle > 0 && (
+        <p class="hint">
+          Nothing to store for {counted(idle, 'follower')}: they take only pins for every peer, and there is none.
+        </p>
+      )}
     </Card>
   )
 }

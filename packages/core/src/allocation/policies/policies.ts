@@ -80,6 +80,11 @@ export class Policies {
     return this.#defaultName || undefined
   }
 
+  /** Undefined without a default policy, or while this peer lacks its record. */
+  get defaultPolicy(): Policy | undefined {
+    return this.#stored.get(this.#defaultName ?? '')?.policy
+  }
+
   /** All policies, including removed ones, sorted by name. */
   all(): StoredPolicy[] {
     return [...this.#stored.values()].sort((a, b) => compareText(a.policy.name, b.policy.name))

@@ -1,19 +1,30 @@
 import type { PeerId, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { KeyedPin } from '../../allocation/recorded-sizes.ts'
 import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import type { ClusterHoldings } from '../../content/replicas/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { Coordination } from '../../members/coordination.ts'
+import type { PeerTable } from '../../members/peer-table.ts'
 import type { Statuses } from '../../members/status/statuses.ts'
 import type { PinRequests } from '../../operations/requests/index.ts'
+import type { PinView } from '../../state/index.ts'
 
 /** The sizes of pins. A size is the total of the distinct blocks of a DAG, in bytes. */
 export interface ClusterSizes {
   /** Returns the pins in the same order, each with its size if that is known. */
   attach(pins: readonly Pin[], options?: AbortOptions): Promise<SizedPin[]>
+  /** Like {@link attach}, for scans that decode no pins. Shards get no size. */
+  bytesOf(pins: readonly KeyedPin[], options?: AbortOptions): Promise<(number | undefined)[]>
+  /**
+   * Returns how many times each pin is stored: its replicas, or a fraction for an erasure code. Undefined if that code
+   * cannot be read.
+   */
+  overheadsOf(pins: readonly PinView[], options?: AbortOptions): Promise<(number | undefined)[]>
   /**
    * Measures pins of unknown size, records the sizes and yields these pins.
    *
@@ -33,8 +44,10 @@ export interface SizesComponents {
   consensus: Pick<Consensus, 'state'>
   records: Records
   requests: Pick<PinRequests, 'fetches' | 'charge' | 'enforce'>
-  ipfs: Pick<IpfsConnector, 'pin' | 'pinStatus' | 'getBlock' | 'dagSize'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'pinStatus' | 'getBlock' | 'dagSize' | 'scrubsItself'>
   statuses: Pick<Statuses, 'status'>
   freshness: Pick<Freshness, 'whyStale'>
-  coordination: Pick<Coordination, 'rank'>
+  coordination: Pick<Coordination, 'rank' | 'ranking'>
+  peerTable: Pick<PeerTable, 'get' | 'members'>
+  holdings: Pick<ClusterHoldings, 'lastMissing'>
 }

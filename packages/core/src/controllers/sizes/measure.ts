@@ -2,6 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { measureDag } from '../../ipfs/measure-dag.ts'
+import type { MeasureOptions } from '../../ipfs/measure-dag.ts'
 import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 import { readManifest } from '../../content/shards/manifest.ts'
 import type { SizesComponents } from './interface.ts'
@@ -10,12 +11,12 @@ import type { SizesComponents } from './interface.ts'
 export async function measureStored(
   components: SizesComponents,
   pin: Pin,
-  options: AbortOptions
+  { pace, ...options }: AbortOptions & Pick<MeasureOptions, 'pace'>
 ): Promise<number | undefined> {
   const { ipfs } = components
   if (pin.type === 'meta-pin') return measureShards(components, pin, options)
   if ((await ipfs.pinStatus(pin, options)) !== 'recursive') return undefined
-  return measureDag(ipfs, pin.cid, { ...options, isLocal: true })
+  return measureDag(ipfs, pin.cid, { ...options, pace, isLocal: true })
 }
 
 /**

@@ -9,14 +9,17 @@ import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { IpfsPinOptions } from '../../ipfs/interface.ts'
 import { measureDag } from '../../ipfs/measure-dag.ts'
 import { pinKey } from '../../state/codec/index.ts'
-import { isCodedPin, isRequested, notPinned } from '../../state/index.ts'
+import { isCodedPin, isPinnedEverywhere, isRequested, notPinned } from '../../state/index.ts'
+import type { PinView } from '../../state/index.ts'
 import { operationFor } from '../../tracker/placement.ts'
 import type { Controller, Queue } from '../runtime/index.ts'
 import { abandonedError, FetchGuard, isAbandoned } from './fetch-guard.ts'
 import type { ClusterSizes, SizesComponents } from './interface.ts'
 import { measureStored } from './measure.ts'
 import { measuringController } from './measurer.ts'
+import { overheadsOf } from './overheads.ts'
 import { SizeRecorder } from './size-recorder.ts'
+import { sizeSurvey } from './size-survey.ts'
 
 /** Minimum milliseconds between two scans for sharded pins. */
 const RECOUNT_INTERVAL = 60_000
@@ -24,6 +27,7 @@ const RECOUNT_INTERVAL = 60_000
 /** The sizes of the pins of a cluster. A follower neither records nor receives any. */
 export class Sizes extends RecordedSizes implements ClusterSizes {
   readonly controller: Controller
+  readonly survey: Controller
   readonly #components: SizesComponents
   readonly #isFollower: boolean
   readonly #recorder: SizeRecorder
@@ -36,6 +40,7 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     this.#components = components
     this.#isFollower = followerMode
     this.#recorder = new SizeRecorder(components)
+    this.survey = sizeSurvey(components, this.#recorder, async (options) => (await this.total(options))?.unknown !== 0)
     this.controller = {
       ...measuringController(components, this.#recorder),
       watch: (queue) => {
@@ -80,6 +85,7 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     const onBytes = (bytes: number): void => {
       size = bytes
       guard?.onBytes(bytes)
+      options.onBytes?.(bytes)
     }
     // The bytes of the remaining blocks are not the size of the content.
     const onLoss = (): void => {
@@ -102,6 +108,16 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
       else total.bytes += size
     }
     return total
+  }
+
+  overheadsOf(pins: readonly PinView[], options: AbortOptions = {}): Promise<(number | undefined)[]> {
+    return overheadsOf(this.#components, pins, options)
+  }
+
+  /** The recorded size of a pin for every peer, which followers may read; undefined for any other CID. */
+  async sharedSize(cid: CID, options?: AbortOptions): Promise<number | undefined> {
+    const pin = await this.#components.consensus.state.get(cid, options)
+    return pin !== undefined && isPinnedEverywhere(pin) ? (await this.attach([pin], options))[0]?.size : undefined
   }
 
   /** See `SizeRecorder.total`. */

@@ -23,7 +23,7 @@ const MAX_LOGS_REPLY = 8 * 1024 * 1024
 /** Maximum bytes of a facts reply: enough for the largest facts, with a configuration and addresses. */
 const MAX_FACTS_REPLY = 8 * 1024 * 1024
 
-const MAX_NETWORK_REPLY = 1024
+const MAX_SHORT_REPLY = 1024
 
 const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
   level: msgpack.optional('l', msgpack.text),
@@ -77,7 +77,7 @@ export const EXTENSIONS = {
   }),
   IPFSConnector: defineService('IPFSConnector', {
     /** The reply is the `ipfs_network` of a ping, or empty. */
-    Network: unary(msgpack.empty, msgpack.text, 'open', { maxReplyBytes: MAX_NETWORK_REPLY }),
+    Network: unary(msgpack.empty, msgpack.text, 'open', { maxReplyBytes: MAX_SHORT_REPLY }),
     /** The caller sends one argument. The blocks stay protected until the caller closes its direction. */
     Receive: streaming(transferMsgpack, transferStateMsgpack, 'trusted'),
     /** The next five are the methods of `StoredBlocks`. */
@@ -100,6 +100,8 @@ export const EXTENSIONS = {
     Sample: unary(msgpack.cid, msgpack.pinInfoMsgpack, 'trusted'),
     /** Like `Sample`, but `pinned` only if all blocks were verified lately. */
     Confirm: unary(msgpack.cid, msgpack.pinInfoMsgpack, 'trusted'),
+    /** The recorded size of a pin for every peer in bytes, or else 0. Volunteers call it before a download. */
+    Size: unary(msgpack.cid, msgpack.int, 'open', { maxReplyBytes: MAX_SHORT_REPLY }),
     Select: streaming(listingQuery, listingMessage, 'trusted'),
     Verify: unary(verifyRequestMsgpack, replicaReadingMsgpack, 'trusted')
   }),

@@ -43,6 +43,12 @@ export class Owners {
     return records.tracksRequests && (await records.index.owners(key)).length > 0
   }
 
+  /** Like {@link exist}, for many keys. */
+  async filter(keys: readonly string[]): Promise<Set<string>> {
+    const { records } = this.#components
+    return records.tracksRequests ? records.index.filterRequested(keys) : new Set()
+  }
+
   async list(cid: CID): Promise<PinOwner[]> {
     const { records, requests } = this.#components
     const owners: PinOwner[] = []

@@ -35,6 +35,8 @@ import { AdvertisedApis } from '../../members/advertised-apis.ts'
 import { collectConnectGraph } from '../../members/connect-graph.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { ClusterEvents } from '../../members/events.ts'
+import { StorageHistory } from '../../health/storage-history.ts'
+import type { StorageHistoryComponents } from '../../health/storage-history.ts'
 import type { Member } from '../../members/member.ts'
 import { pingOf } from '../../members/metrics.ts'
 import type { PeerRow } from '../../members/peer-row.ts'
@@ -49,7 +51,9 @@ import type { Facts } from '../../members/trust/facts.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 
 export interface MembersComponents
-  extends Omit<OverviewComponents, 'isSettled' | 'listed'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
+  extends
+    Omit<OverviewComponents, 'isSettled' | 'listed'>,
+    Omit<HealthWatchComponents, 'localState' | 'onState' | 'afterRound'> {
   log: Logger
   consensus: Pick<
     Consensus,
@@ -66,6 +70,8 @@ export interface MembersComponents
   removalGate: Pick<RemovalGate, 'expects' | 'whyOutdated'>
   owners: Pick<Owners, 'countUnpinned'>
   pinning: Pick<Pinning, 'reallocateFrom'>
+  datastore: StorageHistoryComponents['datastore']
+  defaultPlacement: StorageHistoryComponents['defaults']
 }
 
 export interface MembersInit extends OverviewInit {
@@ -74,6 +80,7 @@ export interface MembersInit extends OverviewInit {
 }
 
 export class Members implements ClusterMembers, Startable {
+  readonly storage: StorageHistory
   readonly #components: MembersComponents
   readonly #init: OverviewInit
   readonly #health: HealthWatch
@@ -85,11 +92,21 @@ export class Members implements ClusterMembers, Startable {
     this.#components = components
     this.#init = init
     this.#apis = new AdvertisedApis(components)
+    this.storage = new StorageHistory({
+      datastore: components.datastore,
+      defaults: components.defaultPlacement,
+      repoStat: (peer, { signal }) =>
+        components
+          .member(peer)
+          .repoStat({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
+          .catch(() => undefined)
+    })
     this.#health = new HealthWatch(
       {
         ...components,
         localState: (options) => this.#readState({ ...options, isLocal: true }),
-        onState: (state) => this.#record(state)
+        onState: (state) => this.#record(state),
+        afterRound: async (state, options) => (init.isFollower ? undefined : this.storage.update(state, options))
       },
       { interval: pingTtl, settleTime: pingTtl }
     )
@@ -288,7 +305,8 @@ export class Members implements ClusterMembers, Startable {
       const own = tags.get(peer.id) ?? {}
       return Object.keys(own).length === 0 ? peer : { ...peer, tags: own }
     })
-    return { ...overview, peers, ...(by !== undefined && { groups: groupsOf(peers, by, tags) }) }
+    const forecast = this.#init.isFollower ? undefined : await this.storage.forecast(overview)
+    return { ...overview, peers, forecast, ...(by !== undefined && { groups: groupsOf(peers, by, tags) }) }
   }
 
   trends(range: TrendRange, peer?: PeerId): TrendSample[] {

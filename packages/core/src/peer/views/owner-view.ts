@@ -53,7 +53,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     backup: shared.backup,
     trash: shared.trash,
     ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners', 'mayHaveOwners'),
-    ...reads(shared, 'invite', 'upgrade', 'countedStatus', 'peerRoles', 'privacy'),
+    ...reads(shared, 'filterOwned', 'invite', 'upgrade', 'countedStatus', 'peerRoles', 'privacy'),
     ...changes,
     ...statuses,
     pinGet,
@@ -98,6 +98,13 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
       }
     }),
     sizes: only({
+      ...reads(shared.sizes, 'overheadsOf'),
+      async bytesOf(pins, options) {
+        const owned = (await Array.fromAsync(state.listOwned({ keys: pins.map(({ key }) => key) }))).flat()
+        const readable = new Set(owned.flatMap(({ request, pin }) => (request.failure === '' ? pinKey(pin.cid) : [])))
+        const sizes = await shared.sizes.bytesOf(pins, options)
+        return pins.map(({ key }, i) => (readable.has(key) ? sizes[i] : undefined))
+      },
       async attach(pins, options) {
         const sized = await shared.sizes.attach(pins, options)
         return Promise.all(sized.map(async (pin) => ((await isReadable(pin.cid)) ? pin : { ...pin, size: undefined })))

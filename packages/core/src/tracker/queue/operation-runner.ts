@@ -46,6 +46,14 @@ export interface PinTrackerEvents {
   'pin:released': { cid: CID }
 }
 
+/** What the IPFS node has reported about a running call. */
+export interface CallReport {
+  /** Why no block arrives. */
+  stall?: string | undefined
+  /** Bytes of the blocks so far. */
+  bytes?: number | undefined
+}
+
 /** Options of a pin call. */
 export interface PinCallOptions extends AbortOptions {
   /** Called with the number of blocks fetched so far. */
@@ -91,7 +99,7 @@ export class OperationRunner {
   readonly operations: Operations
   readonly #components: OperationRunnerComponents
   readonly #pinLog: BurstLog
-  readonly #calls = new Map<Operation, { abort: AbortController; done: Promise<void>; stall: string | undefined }>()
+  readonly #calls = new Map<Operation, { abort: AbortController; done: Promise<void> } & CallReport>()
   readonly #stats = new WorkerStats('pin-tracker', () => this.#queueStatus())
   #stopped = new AbortController()
   #probe: Promise<void> | undefined
@@ -260,9 +268,10 @@ export class OperationRunner {
     await this.#components.ipfs.ready({ signal })
   }
 
-  /** Returns the reason why no block arrives for a running pin, if the IPFS node reports one. */
-  stallOf(operation: Operation): string | undefined {
-    return this.#calls.get(operation)?.stall
+  /** The report is empty unless the operation is running. */
+  reportOf(operation: Operation): CallReport {
+    const { stall, bytes } = this.#calls.get(operation) ?? {}
+    return { stall, bytes }
   }
 
   #start(operation: Operation): void {
@@ -276,7 +285,7 @@ export class OperationRunner {
         this.#settled(operation, { error: messageOf(err), isOutage })
       }
     )
-    this.#calls.set(operation, { abort, done, stall: undefined })
+    this.#calls.set(operation, { abort, done })
   }
 
   /**
@@ -368,6 +377,10 @@ export class OperationRunner {
       onStall(undefined)
       this.step({ type: 'progress', operation, blocks })
     }
+    const onBytes = (bytes: number): void => {
+      const call = this.#calls.get(operation)
+      if (call !== undefined) call.bytes = bytes
+    }
     const onFlush = (): void => {
       onStall('waiting for a flush of its blocks to disk')
       this.step({ type: 'flushing', operation })
@@ -375,7 +388,7 @@ export class OperationRunner {
     if (pin === undefined) return
     const lost = await rebuildLost?.(pin, { signal, onProgress }).then(() => undefined, shardsLost)
     try {
-      await ipfs.pin(pin, { signal, onProgress, onStall, onFlush })
+      await ipfs.pin(pin, { signal, onProgress, onBytes, onStall, onFlush })
     } catch (err) {
       if (lost === undefined || signal.aborted || isNodeUnreachable(err)) throw err
       throw lost

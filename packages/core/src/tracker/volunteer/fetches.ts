@@ -54,6 +54,7 @@ export class Fetches {
       if (!fits()) exceeded.abort()
     }
     const onBytes = (bytes: number): void => {
+      options.onBytes?.(bytes)
       fetch.isExact = true
       advance(bytes)
     }

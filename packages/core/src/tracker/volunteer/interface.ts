@@ -1,6 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { Logger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { PinTracker } from '../index.ts'
 import type { PinState } from '../../state/index.ts'
@@ -44,5 +45,7 @@ export interface ShareComponents {
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinName' | 'pinStatus' | 'ready' | 'repoGc' | 'getBlock' | 'dagSize'>
   /** True while changes of the pinset are being fetched from other peers. */
   isBehind: () => boolean
+  /** Asks the cluster for the size of a pin in bytes. @default no size is recorded */
+  recordedSize?: (cid: CID, options: AbortOptions) => Promise<number | undefined>
   tracker: () => Pick<PinTracker, 'track' | 'recoverAll' | 'lastCounts' | 'operationTotals' | 'checkCollectable'>
 }

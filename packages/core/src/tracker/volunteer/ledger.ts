@@ -79,7 +79,7 @@ export class ShareLedger {
     return this.#pinned
   }
 
-  /** CIDs that did not fit, each with a lower bound of its size in bytes. */
+  /** CIDs that did not fit, each with its expected size in bytes, or a lower bound. */
   get skipped(): ReadonlyMap<string, number> {
     return this.#skipped
   }

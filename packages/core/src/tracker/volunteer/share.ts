@@ -1,4 +1,4 @@
-import { cidToText, parseCid } from '@ipfs-cluster/api'
+import { cidToText, parseCid, readableSize } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
@@ -11,6 +11,7 @@ import { isPinnedAs } from '../../ipfs/pin-status.ts'
 import { operationFor } from '../index.ts'
 import type { PinShare } from '../index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
+import { expectedSize } from './expected-size.ts'
 import { Fetches } from './fetches.ts'
 import type { Fetch } from './fetches.ts'
 import type { ShareComponents, VolunteerInit } from './interface.ts'
@@ -26,10 +27,8 @@ const HEADROOM = 0.1
 /** Fraction of the budget that unpinned blocks may use before a garbage collection. */
 const MAX_GARBAGE = 0.05
 
-/**
- * Number of skipped pins at which the share stops growing. Each skipped pin has wasted a download of up to the budget.
- */
-const MAX_SKIPPED_TO_GROW = 16
+/** Number of pins at which the share stops growing, if each was skipped only after a download of up to the budget. */
+const MAX_WASTED = 16
 
 /** Maximum number of skipped pins in memory. A further skip lowers the threshold instead. */
 const MAX_SKIPPED = 10_000
@@ -59,6 +58,10 @@ export class Share implements PinShare, Startable {
   readonly #exclusive = pLimit(1)
   /** CIDs that are being pinned. Until an entry has a size, only the call that pins it changes the entry. */
   readonly #pinning = new Set<string>()
+  /** The expected bytes of the pins that are being fetched, by CID. */
+  readonly #expected = new Map<string, number>()
+  /** The pins that were skipped after their download since the start. */
+  readonly #wasted = new Set<string>()
   #stopped = new AbortController()
   /** Bytes unpinned since the last garbage collection. Unknown after a start. */
   #garbage = Infinity
@@ -131,6 +134,7 @@ export class Share implements PinShare, Startable {
       if (!isExcluded()) await this.#store(pin, options)
     } finally {
       this.#pinning.delete(cid)
+      this.#expected.delete(cid)
       if (isExcluded()) await this.#retrack(pin.cid)
     }
     // A failure here is not a failure of this pin, so it is ignored. The periodic task retries and logs it.
@@ -175,6 +179,7 @@ export class Share implements PinShare, Startable {
     const entry = await this.#exclusive(() => this.#register(pin, options))
     if (entry === undefined) return this.#components.ipfs.pin(pin, options)
     if (entry.bytes !== undefined) return
+    if (entry.kind === 'shared' && !(await this.#admit(pin, entry, options))) return
     const fetch: Fetch = { bytes: 0, isExact: false }
     const isShared = this.#init.ownsNode !== true
     const onProgress = (blocks: number): void => {
@@ -195,9 +200,24 @@ export class Share implements PinShare, Startable {
     await this.#exclusive(async () => {
       const fits = entry.kind === 'allocated' || (isComplete && bytes <= this.#space)
       if (fits) return this.#ledger.replace(entry, { ...entry, bytes, ...(isNamed && { isNamed }) })
-      await this.#skip(entry.cid, bytes)
+      await this.#skipDownloaded(entry.cid, bytes)
       this.#garbage += bytes
       await this.#evict(entry, { signal: this.#stopped.signal })
+    })
+  }
+
+  /** Skips a pin whose expected size does not fit beside the running fetches. @returns true to download the pin */
+  async #admit(pin: Pin, entry: LedgerEntry, options: AbortOptions): Promise<boolean> {
+    const bytes = await expectedSize(this.#components, pin, options)
+    if (bytes === undefined) return true
+    return this.#exclusive(async () => {
+      if (this.#expected.values().reduce((sum, each) => sum + each, bytes) <= this.#space) {
+        this.#expected.set(entry.cid, bytes)
+        return true
+      }
+      await this.#skip(entry.cid, bytes, `its ${readableSize(bytes)}`)
+      await this.#evict(entry, { signal: this.#stopped.signal })
+      return false
     })
   }
 
@@ -289,7 +309,7 @@ export class Share implements PinShare, Startable {
       const { cid, bytes = 0 } = entry
       if (entry.bytes === undefined && this.#pinning.has(cid)) continue
       // Below the watermark, the share would grow and fetch this pin again, so it is skipped and the threshold stays.
-      if (this.#used - bytes < LOW_WATERMARK * budget) await this.#skip(cid, bytes)
+      if (this.#used - bytes < LOW_WATERMARK * budget) await this.#skipDownloaded(cid, bytes)
       else await this.#lowerTo(cid)
       await this.#evict(entry, options)
       if (this.#used <= budget) return
@@ -325,8 +345,8 @@ export class Share implements PinShare, Startable {
     const count = await this.#components.state.count()
     const skipped = this.#skippedInShare()
     const [retried] = skipped.find(([, size]) => this.#used + size <= budget) ?? []
-    this.#isGrowing =
-      retried !== undefined || (header.threshold < 1 && count > 0 && skipped.length < MAX_SKIPPED_TO_GROW)
+    const maySkip = this.#ledger.skipped.size < MAX_SKIPPED && this.#countWasted() < MAX_WASTED
+    this.#isGrowing = retried !== undefined || (header.threshold < 1 && count > 0 && maySkip)
     this.#activeAt = performance.now()
     if (retried !== undefined) return this.#ledger.unskip(retried)
     if (!this.#isGrowing) return
@@ -353,15 +373,30 @@ export class Share implements PinShare, Startable {
     this.#isGrowing = (await tracker.lastCounts()).comparedAt === comparedAt
   }
 
-  async #skip(cid: string, bytes: number): Promise<void> {
+  /** @param amount - describes `bytes` in the log */
+  async #skip(cid: string, bytes: number, amount: string): Promise<void> {
     if (this.#ledger.skipped.size >= MAX_SKIPPED) return this.#lowerTo(cid)
     await this.#ledger.skip(cid, bytes)
-    const { log } = this.#components
-    log.info(`skipping ${cid}: it has at least ${bytes} bytes, which do not fit in the storage budget`)
-    if (this.#skippedInShare().length === MAX_SKIPPED_TO_GROW)
-      log.warn(
-        `the share has stopped growing, because ${MAX_SKIPPED_TO_GROW} pins did not fit. Raise the storage budget`
+    this.#components.log.info(
+      `skipping ${cid}: ${amount} do not fit in the storage budget. It is tried again once they do`
+    )
+  }
+
+  async #skipDownloaded(cid: string, bytes: number): Promise<void> {
+    await this.#skip(cid, bytes, `at least ${bytes} bytes`)
+    if (this.#ledger.skipped.has(cid)) this.#wasted.add(cid)
+    if (this.#countWasted() === MAX_WASTED)
+      this.#components.log.warn(
+        `the share has stopped growing, because ${MAX_WASTED} pins did not fit. Raise the storage budget`
       )
+  }
+
+  #countWasted(): number {
+    for (const cid of this.#wasted) if (!this.#ledger.skipped.has(cid)) this.#wasted.delete(cid)
+    return this.#wasted
+      .values()
+      .filter((cid) => this.#isBelowThreshold(cid))
+      .toArray().length
   }
 
   async #lowerTo(cid: string): Promise<void> {

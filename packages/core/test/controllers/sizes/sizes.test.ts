@@ -7,6 +7,7 @@ import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { testFreshness, testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { falseRoot, randomBlock } from '@ipfs-cluster/testing/core/controllers/sizes/dags'
+import { declaredPing, testPeerTable, WRITER } from '@ipfs-cluster/testing/core/members'
 import { FakeConsensus, FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
 import { PEER as GO_PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
@@ -79,7 +80,9 @@ function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsens
     ipfs,
     statuses,
     freshness: testFreshness({ records }),
-    coordination: testCoordination(peerId, () => writers)
+    coordination: testCoordination(peerId, () => writers),
+    peerTable: testPeerTable(() => writers.map((peer) => declaredPing(peer, WRITER)), { peerId }),
+    holdings: { lastMissing: () => new Set<string>() }
   }
   const sizes = new Sizes(components, { followerMode })
   sizes.start()
@@ -121,6 +124,27 @@ it('writes each size once, with one change for each holder', async () => {
   expect(change).toHaveBeenCalledTimes(3)
   expect(change.mock.calls.flat(2)).toHaveLength(90)
   expect(await records.index.sizes()).toEqual({ count: 90, bytes: 9000 })
+})
+
+it('has each pin without a size measured once, by a holder', async () => {
+  const peers = [startPeer(), startPeer(), startPeer()]
+  const blocks = Array.from({ length: 30 }, (_, i) => randomBlock(10 + i))
+  await node.putBlocks(blocks)
+  const [onlyOnGo, direct, ...pins] = blocks.map(({ cid }, i) => ({
+    ...newPin(cid),
+    ...(i % 2 === 0 && { replicationFactorMin: 1, allocations: i === 0 ? [GO_PEER] : [GO_PEER, writers[i % 3]!] }),
+    ...(i === 1 && { mode: 'direct' as const, maxDepth: 0 })
+  }))
+  const read = jest.spyOn(node, 'getBlock')
+  for (const { consensus, sizes } of peers) {
+    for (const pin of [onlyOnGo!, direct!, ...pins]) await consensus.logPin(pin)
+    started.push(new TestRuntime().run(sizes.survey))
+  }
+  // The pauses between reads are in real time.
+  for (let i = 0; i < 200 && (await records.index.sizes()).count < pins.length; i++) await elapse(1)
+  await elapse(20)
+  expect(await Promise.all(pins.map(sizeOf))).toEqual(pins.map((_, i) => 12 + i))
+  expect(read).toHaveBeenCalledTimes(pins.length)
 })
 
 it('takes over from holders that report no size', async () => {

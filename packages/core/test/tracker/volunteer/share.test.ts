@@ -1,3 +1,4 @@
+import { falseRoot } from '@ipfs-cluster/testing/core/controllers/sizes/dags'
 import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { MB, Volunteer } from '@ipfs-cluster/testing/core/tracker/volunteer/volunteer'
 import { poll, until } from '@ipfs-cluster/testing/until'
@@ -23,6 +24,46 @@ function newPinInShare({ share }: Volunteer): Pin {
     if (share.exclusion(cid.toString()) === undefined) return testPin(cid)
   }
 }
+
+/** Adds a pin of `actual` megabytes, whose root declares a size. @returns its CID */
+function putTree(volunteer: Volunteer, seed: number, declared: number, actual = declared): string {
+  const { cid, data } = falseRoot([{ cid: testCid(seed) }], declared * MB)
+  volunteer.ipfs.rootBlocks.set(cid.toString(), data)
+  volunteer.ipfs.sizes.set(cid.toString(), actual * MB)
+  return volunteer.state.put(testPin(cid)).cid.toString()
+}
+
+describe('a volunteer that knows the sizes', () => {
+  it('downloads only the pins that it keeps, and the others once its budget grows', async () => {
+    await using volunteer = new Volunteer(0)
+    for (let i = 0; i < 40; i++) putTree(volunteer, i, 30)
+    for (let i = 0; i < 3; i++) putTree(volunteer, i, 2)
+    await volunteer.start(20)
+    await volunteer.settle(6)
+    expect(volunteer.ipfs.fetched).toBe(6 * MB)
+    await volunteer.start(100)
+    await volunteer.settle(90, 100)
+    expect(volunteer.ipfs.fetched).toBe(volunteer.ipfs.bytes)
+  })
+
+  it('prefers the recorded size to the declared one', async () => {
+    await using volunteer = new Volunteer(0)
+    const repetitive = putTree(volunteer, 1, 500, 3)
+    volunteer.recorded.set(repetitive, 3 * MB).set(putTree(volunteer, 2, 1, 500), 500 * MB)
+    await volunteer.start(20)
+    await volunteer.settle(3)
+    expect([volunteer.held, volunteer.ipfs.fetched]).toEqual([[repetitive], 3 * MB])
+  })
+
+  it('stops the download of a root that lies', async () => {
+    await using volunteer = new Volunteer(0)
+    putTree(volunteer, 1, 1, Infinity)
+    await volunteer.start(20)
+    await until(() => volunteer.ipfs.fetched > 0)
+    await volunteer.settle(0)
+    expect(volunteer.ipfs.fetched).toBeLessThanOrEqual(23 * MB)
+  })
+})
 
 describe('a volunteer', () => {
   it('fills its budget and reports the other pins as remote, with a reason', async () => {

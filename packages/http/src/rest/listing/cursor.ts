@@ -2,17 +2,17 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 
 /** Order of a list of pins. */
-export type Order = 'key' | 'newest' | 'oldest'
-export const ORDERS: readonly Order[] = ['key', 'newest', 'oldest']
+export type Order = 'key' | 'newest' | 'oldest' | 'largest'
+export const ORDERS: readonly Order[] = ['key', 'newest', 'oldest', 'largest']
 
-/** Position after a pin in a list. It stays valid when pins are added or removed, including that pin. */
+/** Position after a pin in a list. It stays valid when pins are added or removed, including that pin. By size, `created` is the size. */
 export interface Place extends CreationPlace {
   readonly order: Order
 }
 
 /** Longest key in a cursor, in characters: the next request has to fit into a header block. */
 const MAX_KEY = 4096
-const CURSOR = /^(key|newest|oldest):(-?\d{1,16}):([A-Z2-7]{1,4096})$/
+const CURSOR = /^(key|newest|oldest|largest):(-?\d{1,16}):([A-Z2-7]{1,4096})$/
 
 /** A character that sorts after any character of a key, to skip all keys with the same prefix. */
 const LAST = 'Z'
@@ -37,5 +37,5 @@ export function parseCursor(text: string, order: Order): Place {
  */
 function truncate(key: string, order: Order): string {
   if (key.length <= MAX_KEY) return key
-  return order === 'newest' ? key.slice(0, MAX_KEY) : key.slice(0, MAX_KEY - 1) + LAST
+  return order === 'newest' || order === 'largest' ? key.slice(0, MAX_KEY) : key.slice(0, MAX_KEY - 1) + LAST
 }

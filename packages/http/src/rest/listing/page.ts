@@ -1,17 +1,22 @@
+import { PinTypeBits } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import { listByReplicas } from '@ipfs-cluster/core/internal-do-not-import/content/replicas'
-import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
+import { listViews } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { CreationPlace, ListOptions, PinView, StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { compareNewest, compareOldest, MAX_PAGE_BYTES, TopK } from '../../pinset/creation-order.ts'
 import { scan } from '../../pinset/scan.ts'
 import type { FoundPin } from '../../pinset/scan.ts'
+import { largestFirst, withinSizes } from './by-size.ts'
 import { formatCursor } from './cursor.ts'
 import type { Place } from './cursor.ts'
 import type { Selection, SelectionFilter } from './selection.ts'
 
 const READ_AT_ONCE = 128
 
+const ROOTS = PinTypeBits.pin | PinTypeBits['meta-pin']
+
 /** Access to the pinset, and to the replicas that the IPFS nodes store. */
-export type PinSource = Pick<Cluster, 'holdings' | 'mayHaveOwners' | 'owners' | 'state'>
+export type PinSource = Pick<Cluster, 'holdings' | 'mayHaveOwners' | 'owners' | 'sizes' | 'state'>
 
 export interface PageOptions {
   /** Sum of `PinTypeBits`, or 0 for all types. */
@@ -42,7 +47,7 @@ export async function readPage(
   let count = 0
   let bytes = 0
   let last = undefined as RankedPin | undefined
-  const listPins = selection.order === 'key' ? byKey : byTime
+  const listPins = { key: byKey, newest: byTime, oldest: byTime, largest: bySize }[selection.order]
   for await (const batch of listPins(source, selection, limit + 1, options))
     for (const pin of batch) {
       if (last !== undefined && (count === limit || bytes > MAX_PAGE_BYTES))
@@ -55,25 +60,46 @@ export async function readPage(
   return { pins }
 }
 
-/** Lists all selected pins in the order of their keys, in batches. */
+/** Lists all selected pins by key or by size, in batches. */
 export async function* listSelected(
   source: PinSource,
-  { behind, filter }: Selection,
+  selection: Selection,
   { types, signal }: PageOptions,
   limit?: number
 ): AsyncGenerator<readonly StoredPin[], void, undefined> {
+  const { order, behind, filter } = selection
+  if (order === 'largest') {
+    for await (const pins of bySize(source, selection, Infinity, { types, signal }))
+      yield pins.flatMap(({ key, value }) => (value === undefined ? [] : { key, value }))
+    return
+  }
   const range = { types, signal, ...(behind && { after: behind.key }) }
   const { state } = source
   if (filter === undefined) yield* state.listStored({ ...range, ...(limit !== undefined && { limit }) })
   else for await (const found of search(source, filter, range)) yield state.getStored(keysOf(found), { signal })
 }
 
+/** Lists the selected pins without shards and cluster DAGs, and decodes none. */
+export async function* viewSelected(
+  source: PinSource,
+  filter: SelectionFilter | undefined,
+  signal: AbortSignal
+): AsyncGenerator<readonly PinView[], void, undefined> {
+  const options = { types: ROOTS, signal }
+  if (filter === undefined) return yield* listViews(source.state, options)
+  for await (const found of search(source, filter, options))
+    yield* listViews(source.state, { keys: keysOf(found), signal })
+}
+
 /** Scans the pinset. */
 async function* search(
   source: PinSource,
-  { replicas: states, ...filter }: SelectionFilter,
+  { sizes, ...others }: SelectionFilter,
   options: ListOptions
 ): AsyncIterable<readonly FoundPin[]> {
+  if (sizes !== undefined)
+    return yield* withinSizes(source, search(source, others, options), { ...sizes, signal: options.signal })
+  const { replicas: states, ...filter } = others
   const { holdings, state } = source
   if (states === undefined) return yield* scan(state, filter, options, source)
   const holders = await holdings.refresh(options)
@@ -109,9 +135,30 @@ async function* byTime(
     })
     return
   }
-  const rest = [...(await searchByTime(search(source, filter, options), { order, behind }, count))]
-  while (rest.length > 0) {
-    const places = rest.splice(0, READ_AT_ONCE)
+  yield* readPlaces(source, await searchByTime(search(source, filter, options), { order, behind }, count), signal)
+}
+
+/** Lists pins by size. Sharded content counts as its root. */
+async function* bySize(
+  source: PinSource,
+  { behind, filter }: Selection,
+  count: number,
+  { types, signal }: PageOptions
+): AsyncGenerator<readonly RankedPin[]> {
+  const roots = (types || ROOTS) & ROOTS
+  if (filter === undefined || roots === 0) return
+  const scanRoots = (): AsyncIterable<readonly FoundPin[]> => search(source, filter, { types: roots, signal })
+  for await (const places of largestFirst(source, scanRoots, { behind, count, signal }))
+    yield* readPlaces(source, places, signal)
+}
+
+async function* readPlaces(
+  { state }: PinSource,
+  all: readonly CreationPlace[],
+  signal: AbortSignal
+): AsyncGenerator<readonly RankedPin[]> {
+  for (let start = 0; start < all.length; start += READ_AT_ONCE) {
+    const places = all.slice(start, start + READ_AT_ONCE)
     const pins = await state.getStored(keysOf(places), { signal })
     const values = new Map(pins.map(({ key, value }) => [key, value]))
     yield places.map((place) => ({ ...place, value: values.get(place.key) }))

@@ -1,3 +1,4 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
 import { statusEntryOf } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { StatusEntry } from '@ipfs-cluster/core'
@@ -35,6 +36,7 @@ export async function selectedStatuses(
   const options = { types: selected.types ?? 0, signal }
   const { limit, order } = selected
   if (limit === undefined) {
+    if (order !== 'key') throw new ClusterError('ERR_BAD_REQUEST', `order=${order} requires a limit`)
     return pageLines(statusLines(listGroups(groupKeys(listSelected(source, selected, options)), list)), undefined)
   }
   const { pins, next } = await readPage(source, selected, limit, options)

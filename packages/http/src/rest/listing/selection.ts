@@ -4,6 +4,7 @@ import type { ReplicationState, QueryParams } from '@ipfs-cluster/api'
 import { MATCHES } from '../../pinset/pin-predicate.ts'
 import type { PinFilter } from '../../pinset/pin-predicate.ts'
 import type { QueryGroup } from '../../routing/route.ts'
+import type { SizeRange } from './by-size.ts'
 import { ORDERS, parseCursor } from './cursor.ts'
 import type { Order, Place } from './cursor.ts'
 import { peerQuery, readChoice } from '../parameters.ts'
@@ -30,6 +31,8 @@ export interface Selection {
 export interface SelectionFilter extends PinFilter {
   /** @default any number of replicas */
   readonly replicas?: ReadonlySet<ReplicationState>
+  /** @default any size, even an unknown one */
+  readonly sizes?: SizeRange
 }
 
 const allocatedPeer = peerQuery('Return only pins that are allocated to this peer, or to every peer')
@@ -70,6 +73,8 @@ export const selection: QueryGroup<Selection | undefined> = {
       doc: 'Return only pins in one of these replication states'
     },
     ...allocatedPeer.parameters,
+    { name: 'min-size', type: 'integer', doc: 'Return only pins with a known size of at least this many bytes' },
+    { name: 'max-size', type: 'integer', doc: 'Return only pins with a known size of at most this many bytes' },
     {
       name: 'owner',
       type: 'string',
@@ -82,9 +87,18 @@ export const selection: QueryGroup<Selection | undefined> = {
       default: 'key',
       doc:
         'Sort order. `newest` and `oldest` sort by creation time and require `limit`. If you sort by time and ' +
-        'also filter by `name`, `meta-<key>`, `peer` or `replicas`, the peer scans the entire pinset for each page'
+        'also filter by `name`, `meta-<key>`, `peer`, `replicas` or size, the peer scans the entire pinset for each page. ' +
+        '`largest` always does, and puts pins of unknown size last. Selecting or sorting by size omits shards'
     }
   ],
+  read: readSelection
+}
+
+const PAGING = ['limit', 'cursor', 'order']
+
+/** Like {@link selection}, for a route that has neither pages nor an order. */
+export const unpagedSelection: QueryGroup<Selection | undefined> = {
+  parameters: selection.parameters.filter(({ name }) => !PAGING.includes(name)),
   read: readSelection
 }
 
@@ -104,8 +118,8 @@ function readSelection(query: QueryParams): Selection | undefined {
   const order = readChoice(query, 'order', ORDERS)
   const limit = readLimit(query)
   const cursor = getText(query, 'cursor')
-  const filter = readFilter(query)
-  if (order !== 'key' && limit === undefined) {
+  const filter = readFilter(query, order === 'largest')
+  if (order !== 'key' && order !== 'largest' && limit === undefined) {
     throw new ClusterError('ERR_BAD_REQUEST', `order=${order} requires a limit`)
   }
   const owner = getText(query, 'owner')
@@ -131,7 +145,7 @@ function readLimit(query: QueryParams): number | undefined {
   return limit
 }
 
-function readFilter(query: QueryParams): SelectionFilter | undefined {
+function readFilter(query: QueryParams, needsScan: boolean): SelectionFilter | undefined {
   const name = getText(query, 'name')
   const match = readChoice(query, 'match', MATCHES)
   const metadata = new Map<string, string>()
@@ -140,7 +154,8 @@ function readFilter(query: QueryParams): SelectionFilter | undefined {
   }
   const replicas = readReplicas(query)
   const peer = allocatedPeer.read(query)
-  if (name === '' && metadata.size === 0 && replicas === undefined && peer === undefined) return undefined
+  const sizes = readSizes(query)
+  if (!needsScan && name === '' && metadata.size === 0 && (replicas ?? peer ?? sizes) === undefined) return undefined
   return {
     name,
     match,
@@ -148,8 +163,16 @@ function readFilter(query: QueryParams): SelectionFilter | undefined {
     before: Infinity,
     after: -Infinity,
     ...(replicas && { replicas }),
+    ...(sizes && { sizes }),
     ...(peer !== undefined && { peer })
   }
+}
+
+function readSizes(query: QueryParams): SizeRange | undefined {
+  if (getText(query, 'min-size') + getText(query, 'max-size') === '') return undefined
+  const range = { min: getInteger(query, 'min-size', 0), max: getInteger(query, 'max-size', Infinity) }
+  if (range.min >= 0 && range.min <= range.max) return range
+  throw new ClusterError('ERR_BAD_REQUEST', 'parameter min-size must be between 0 and max-size')
 }
 
 function readReplicas(query: QueryParams): ReadonlySet<ReplicationState> | undefined {

@@ -81,17 +81,20 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
   const cid = Pin.fields.cid.codec.schema(define)
   const options = objectSchema(PinOptions.fields, define)
   const changes = pinChangesSchema(define)
+  const target = { cid, dry_run: { type: 'boolean' } }
   // Generators need a name for each form.
   const form = (name: string, description: string, schema: JsonObject): JsonObject => ({
     ...define(name, schema),
     description
   })
   return {
-    description: 'One line of a batch, in one of four forms. The `Pin` schema describes the pin options',
+    description:
+      'One line of a batch, in one of four forms. The `Pin` schema describes the pin options. With `dry_run`, the ' +
+      'line changes nothing, and allocates no peers',
     oneOf: [
       form('BatchAdd', '`add` and `create`', {
         type: 'object',
-        properties: { op: { enum: ['add', 'create'] }, cid, keep: only(false), ...options.properties },
+        properties: { op: { enum: ['add', 'create'] }, ...target, keep: only(false), ...options.properties },
         required: ['cid'],
         description:
           'The `add` operation pins a CID. Omitted options are set to their defaults. The `create` operation ' +
@@ -99,23 +102,24 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
       }),
       form('BatchKeep', '`add` with `keep`', {
         ...changes,
-        properties: { op: { const: 'add' }, cid, keep: only(true), ...changes.properties },
+        properties: { op: { const: 'add' }, ...target, keep: only(true), ...changes.properties },
         required: ['cid', 'keep'],
         description:
           'If `keep` is true and the pin exists, the `add` operation changes only the options that you specify'
       }),
       form('BatchSet', '`set`', {
         ...changes,
-        properties: { op: { const: 'set' }, cid, ...changes.properties },
+        properties: { op: { const: 'set' }, ...target, skip_equal: { type: 'boolean' }, ...changes.properties },
         required: ['op', 'cid'],
-        description: 'The `set` operation changes the options of an existing pin'
+        description:
+          'The `set` operation changes the options of an existing pin. With `skip_equal`, it ignores those that have their current value'
       }),
       form('BatchRemove', '`rm`', {
         type: 'object',
-        properties: { op: { const: 'rm' }, cid, force: { type: 'boolean' }, dry_run: { type: 'boolean' } },
+        properties: { op: { const: 'rm' }, ...target, force: { type: 'boolean' } },
         additionalProperties: false,
         required: ['op', 'cid'],
-        description: 'The `rm` operation removes a pin. `force` removes all its owners, and `dry_run` changes nothing'
+        description: 'The `rm` operation removes a pin. `force` removes all its owners'
       })
     ]
   }

@@ -1,12 +1,14 @@
-import { ACTIONS, PinsetCount, SizedPin } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, getText, PinsetCount, PinTotals, SizedPin } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
+import { parseGrouping, totalPins } from '../../pinset/totals.ts'
+import type { Grouping } from '../../pinset/totals.ts'
 import { line, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
-import type { Route } from '../../routing/route.ts'
+import type { QueryGroup, Route } from '../../routing/route.ts'
 import { PAGE_HEADERS, pageLines } from '../listing/page-lines.ts'
-import { listSelected, readPage } from '../listing/page.ts'
-import { selection, viewFor } from '../listing/selection.ts'
+import { listSelected, readPage, viewSelected } from '../listing/page.ts'
+import { selection, unpagedSelection, viewFor } from '../listing/selection.ts'
 import { pinLines, sizedPinLines, storedPinLines } from '../stored-pins.ts'
 import { checkedPinOptions, cidParameter, pinTypeFilter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED, NOT_PINNED } from '../route.ts'
@@ -14,6 +16,16 @@ import { mapStream } from '../streams.ts'
 
 const sizeFlag = flag('size', 'Include the size of each pin, if it is known')
 const ownersFlag = flag('owners', 'Include the users and aliases that keep each pin. Ignored for the role `user`')
+
+const grouping: QueryGroup<Grouping | undefined> = {
+  parameters: [{ name: 'by', type: 'string', doc: 'Also sum for each `owner`, `policy` or value of `metadata.<key>`' }],
+  read(query) {
+    const text = getText(query, 'by')
+    const by = parseGrouping(text)
+    if (text === '' || by !== undefined) return by
+    throw new ClusterError('ERR_BAD_REQUEST', 'parameter by must be owner, policy or metadata.<key>')
+  }
+}
 
 /** Routes that list the pinset, without the status on the peers. */
 export const allocationRoutes: readonly Route<Cluster>[] = [
@@ -54,6 +66,23 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The number of pins', type: PinsetCount }],
     errors: { 500: FAILED },
     handle: async ({ state }) => line(PinsetCount.toLine({ count: await state.count() }))
+  }),
+  clusterRoute({
+    name: 'allocationTotals',
+    method: 'GET',
+    path: '/allocations/totals',
+    access: 'pins:read',
+    isExtension: true,
+    summary: 'Sums the sizes of the selected pins, with and without their replicas',
+    query: { selected: unpagedSelection, by: grouping },
+    responses: [{ status: 200, doc: 'The sums', type: PinTotals }],
+    errors: { 400: BAD_ARGUMENT, 413: 'The pins have too many different values', 500: FAILED },
+    handle: async (shared, { selected, by }, { signal }) => {
+      const cluster = viewFor(shared, selected)
+      return line(
+        PinTotals.toLine(await totalPins(cluster, viewSelected(cluster, selected?.filter, signal), { by, signal }))
+      )
+    }
   }),
   clusterRoute({
     name: 'allocation',

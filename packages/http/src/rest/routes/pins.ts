@@ -195,7 +195,8 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       local: localFlag,
       explain: explainFlag,
       counted: countedFlag,
-      checkRoot: checkRootFlag
+      checkRoot: checkRootFlag,
+      details: flag('details', 'Include the progress of each queued or running operation')
     },
     responses: [
       {
@@ -205,7 +206,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    async handle(cluster, { cid, local, explain, counted, checkRoot }, { signal }) {
+    async handle(cluster, { cid, local, explain, counted, checkRoot, details }, { signal }) {
       const count = (info: GlobalPinInfo): Promise<CountedPinInfo> | GlobalPinInfo =>
         counted ? cluster.countedStatus(info, { signal }) : info
       if (explain) {
@@ -216,8 +217,8 @@ export const pinRoutes: readonly Route<Cluster>[] = [
         statusOf(cluster, cid, local, signal),
         checkRoot ? cluster.missingRoot(cid, { signal }) : undefined
       ])
-      if (!counted && missingRoot === undefined) return infoLine(info)
-      return line(CountedPinInfo.toLine({ ...(await count(info)), missingRoot }))
+      if (!counted && !details && missingRoot === undefined) return infoLine(info)
+      return line((details ? ExplainedPinInfo : CountedPinInfo).toLine({ ...(await count(info)), missingRoot }))
     }
   }),
   clusterRoute({

@@ -90,6 +90,7 @@ const pinDetailMsgpack: MsgpackCodec<PinDetail> = struct<PinDetail>({
   queuePlace: optional('q', int),
   queueLength: optional('l', int),
   blocks: optional('b', int),
+  bytes: optional('y', absentable(int)),
   lastProgress: optional('p', time),
   lastError: optional('e', text),
   nextTry: optional('n', time)
