@@ -14,7 +14,7 @@ import { program as service } from 'ipfs-cluster-service'
 import { parsePeerstore } from '../../packages/core/src/network/addresses/peerstore-file.ts'
 import { ignoreRules } from '../../packages/ctl/src/add/ignore.ts'
 import { listFile } from '../../packages/ctl/src/import/sources/file.ts'
-import { linesOf, openInput } from '../../packages/ctl/src/pin/lines.ts'
+import { openInput } from '../../packages/ctl/src/pin/lines.ts'
 import { readDefaults } from '../../packages/ctl/src/user-defaults.ts'
 import { findInvitation } from '../../packages/daemon/src/invitation.ts'
 import { readTlsFiles } from '../../packages/http/src/server/tls.ts'
@@ -78,6 +78,11 @@ export async function fileKinds(home: string): Promise<Record<string, FileKind>>
     if (server.bodies.join('') === '') throw failure
     return server.bodies.join('')
   }
+  const listing = (path: string, io: ReturnType<typeof ioOf>): Promise<string[][]> =>
+    Array.fromAsync(listFile(openInput(path, io)), (each) => {
+      if (each instanceof Error) throw each
+      return [each.cid.toString(), each.mode, each.name]
+    })
   const factors = '"replication_factor_min":-1,"replication_factor_max":-1'
   const state = `{"cid":"${A}","name":"café",${factors}}\n{"cid":"${B}","type":"pin","max_depth":0,${factors}}\n`
   const backup = `{"backup":{"format":1}}\n{"pin":{"cid":"${A}","name":"café"}}\n`
@@ -153,19 +158,10 @@ export async function fileKinds(home: string): Promise<Record<string, FileKind>>
         return ['café/', 'a.key', 'index.html'].filter((each) => ignores?.(each, home))
       }
     },
-    'pin import': {
-      sample: `${A} direct café\n${B}\n`,
-      async read(path) {
-        const entries = await Array.fromAsync(listFile(openInput(path, ioOf())))
-        return entries.map((each) => {
-          if (each instanceof Error) throw each
-          return [each.cid.toString(), each.mode, each.name]
-        })
-      }
-    },
-    'pin add -': {
-      sample: `${A}\n${B}\n`,
-      read: (path) => Array.fromAsync(linesOf(['-'], ioOf(path)), ({ text }) => text)
+    'a list of pins': { sample: `${A} direct café\n${B}\n`, read: (path) => listing(path, ioOf()) },
+    'a list of pins in CSV': {
+      sample: `cid,name,mode\n${A},"café,\nbar",direct\n${B},,\n`,
+      read: (path) => listing('-', ioOf(path))
     }
   }
 }

@@ -1,5 +1,5 @@
 import { escapeControls } from '@ipfs-cluster/api'
-import { GoCommand, sharesTerminal } from '@ipfs-cluster/cli-kit'
+import { ExitError, GoCommand, sharesTerminal } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { replicationFlags } from './arguments/flags.ts'
 import { contextHint } from './connection/context-hint.ts'
@@ -19,6 +19,11 @@ export abstract class CtlCommand extends GoCommand<Globals> {
   /** True if the Go release defines the default output. Otherwise the default is a table. */
   protected get hasGoOutput(): boolean {
     return !this.isAddition
+  }
+
+  /** True if the command supports the format `csv`. */
+  protected get hasCsvOutput(): boolean {
+    return false
   }
 
   /** Explains errors with the replication flags, if the command has any. */
@@ -49,6 +54,8 @@ export abstract class CtlCommand extends GoCommand<Globals> {
     work: (client: ClusterClient, output: Output, hosts: readonly string[]) => Promise<number | void>
   ): Promise<number> {
     const settings = await readSettings(this.context)
+    if (settings.encoding === 'csv' && !this.hasCsvOutput)
+      throw new ExitError('error : unsupported encoding', 1, { hints: ['Only "pin ls" prints CSV.'] })
     const { stdout, stderr } = this.context
     const encoding = settings.encoding === 'text' && !this.hasGoOutput ? 'table' : settings.encoding
     const output = await openOutput(this.context, encoding)

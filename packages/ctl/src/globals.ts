@@ -20,8 +20,8 @@ export const globals = {
   encoding: string({
     aliases: ['enc'],
     default: 'text',
-    choices: ['text', 'json', 'table', 'wide'],
-    summary: 'output format: text, json, table or wide'
+    choices: ['text', 'json', 'table', 'wide', 'csv'],
+    summary: 'output format: text, json, table or wide. "pin ls" also supports csv'
   }),
   timeout: int({ char: 't', summary: 'request timeout in seconds (0 for no timeout)' }),
   debug: bool({ char: 'd', summary: 'log requests' }),

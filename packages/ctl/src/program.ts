@@ -48,6 +48,8 @@ const WORD_HINTS = new Map([
       'For a removed pin, use "trash restore". For a file from "backup export", use "backup restore".'
     ]
   ],
+  ['du', ['To sum the sizes of pins, run "ipfs-cluster-ctl pin ls --total". To group them, add --by.']],
+  ['df', ['For the free space and its forecast, run "ipfs-cluster-ctl overview".']],
   ['snapshot', [TO_SNAPSHOT, TO_LIST]],
   ['snapshots', [TO_LIST, TO_SNAPSHOT]]
 ])

@@ -303,7 +303,7 @@ describe('invalid arguments', () => {
   it.each([
     ['peers show', /^error : Specify a peer/],
     ['peers show nod', /^error : "nod" is not a peer/],
-    ['id --enc yaml', /\nhint: .*text, json, table, wide\n$/],
+    ['id --enc yaml', /\nhint: .*text, json, table, wide, csv\n$/],
     ['status --filter eror', /\nhint: .*pin_error/],
     ['status --filter pinned,eror', /^warning: ignoring unknown status eror\n/],
     ['add .', /\nhint: .* -r\.\n$/]

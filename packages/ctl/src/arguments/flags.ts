@@ -69,6 +69,13 @@ export const selectionFlags = {
   count: bool({ summary: 'count the pins instead of listing them' })
 }
 
+/** Further flags that select pins for `pin ls`. */
+export const sizeFlags = {
+  'min-size': string({ helpValue: 'SIZE', summary: 'list only pins of at least this size, such as 1GB' }),
+  'max-size': string({ helpValue: 'SIZE', summary: 'list only pins of at most this size' }),
+  largest: bool({ summary: 'list the largest pins first' })
+}
+
 /** Flags for the output of commands that add or remove a pin. */
 export const pinResultFlags = {
   'no-status': bool({ aliases: ['ns'], summary: 'print the pin without fetching its status from the peers' }),

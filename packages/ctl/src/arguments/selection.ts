@@ -1,11 +1,11 @@
-import { REPLICATION_STATES, matchesFilter, Time } from '@ipfs-cluster/api'
+import { REPLICATION_STATES, matchesFilter, parseByteSize, Time } from '@ipfs-cluster/api'
 import type { ReplicationState, GlobalPinInfo, PinCountsInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import { batchesOf, flatten } from '@ipfs-cluster/client'
-import type { ClusterClient, LocalOptions, Page, PageOptions } from '@ipfs-cluster/client'
+import type { ClusterClient, LocalOptions, Page, PageOptions, PinSelection } from '@ipfs-cluster/client'
 import { requireExtended } from '../connection/extended.ts'
-import { selectionFlags } from './flags.ts'
+import { selectionFlags, sizeFlags } from './flags.ts'
 import { readMetadata } from './parse.ts'
 import { resolvePeer } from './peer-argument.ts'
 
@@ -14,12 +14,12 @@ const PAGE_SIZE = 1000
 
 const MATCHES = ['exact', 'iexact', 'partial', 'ipartial'] as const
 
-type SelectionValues = Partial<FlagValues<typeof selectionFlags>>
+type SelectionValues = Partial<FlagValues<typeof selectionFlags & typeof sizeFlags>>
 
 /** A list of pins. */
 export interface Listing<T> {
-  /** Returns all pins. */
-  readonly all: () => AsyncIterable<T>
+  /** Returns all pins, or all of a selection that is sorted by size. */
+  readonly all: (selection: PinSelection) => AsyncIterable<T>
   /** Returns a page of the selected pins. */
   readonly page: (options: PageOptions) => Promise<Page<T>>
 }
@@ -34,8 +34,42 @@ export function selectPins<T>(client: ClusterClient, values: SelectionValues, li
 }
 
 /** True if the flags select only some pins, or change their order. */
-export function isSearch({ name, replicas, peer, owner, metadata, newest, limit }: SelectionValues): boolean {
-  return [name, replicas, peer, owner, metadata?.length, newest, limit].some(Boolean)
+export function isSearch(values: SelectionValues): boolean {
+  const { name, replicas, peer, owner, metadata, newest, largest, limit } = values
+  const sizes = [values['min-size'], values['max-size']]
+  return [name, replicas, peer, owner, metadata?.length, newest, largest, limit, ...sizes].some(Boolean)
+}
+
+/** @throws ExitError if the peer cannot search, and for invalid values */
+export async function readSelection(client: ClusterClient, values: SelectionValues): Promise<PinSelection> {
+  const { name = '', peer = '', owner = '', limit = 0, newest = false, largest = false } = values
+  const match = MATCHES.find((word) => word === (values.match ?? 'exact'))
+  if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
+  if (limit < 0) throw new ExitError('error : --limit must not be negative')
+  const metadata = readMetadata(values.metadata ?? [])
+  const replicas = readReplicas(values.replicas ?? '')
+  const [minSize, maxSize] = (['min-size', 'max-size'] as const).map((flag) => readSize(flag, values[flag]))
+  if ((minSize ?? 0) > (maxSize ?? Infinity)) throw new ExitError('error : --min-size must not exceed --max-size')
+  if (isSearch(values)) await requireExtended(client, 'search the pinset')
+  return {
+    ...(name !== '' && { name, match }),
+    metadata,
+    ...(replicas.length > 0 && { replicas }),
+    ...(peer !== '' && { peer: await resolvePeer(client, peer) }),
+    ...(owner !== '' && { owner }),
+    ...(minSize !== undefined && { minSize }),
+    ...(maxSize !== undefined && { maxSize }),
+    ...(newest && { order: 'newest' as const }),
+    ...(largest && { order: 'largest' as const })
+  }
+}
+
+function readSize(flag: string, text = ''): number | undefined {
+  try {
+    return text === '' ? undefined : parseByteSize(text)
+  } catch {
+    throw new ExitError(`error : --${flag} must be a size, such as 500MB or 2GiB`)
+  }
 }
 
 async function* selectBatches<T>(
@@ -43,24 +77,12 @@ async function* selectBatches<T>(
   values: SelectionValues,
   { all, page }: Listing<T>
 ): AsyncGenerator<readonly T[], void, void> {
-  const { name = '', peer = '', owner = '', limit = 0, newest = false } = values
-  const match = MATCHES.find((word) => word === (values.match ?? 'exact'))
-  if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
-  if (limit < 0) throw new ExitError('error : --limit must not be negative')
-  const metadata = readMetadata(values.metadata ?? [])
-  const replicas = readReplicas(values.replicas ?? '')
-  if (!isSearch(values)) {
-    yield* batchesOf(all())
+  const { limit = 0, largest = false } = values
+  const selection = await readSelection(client, values)
+  // Each page by size would scan the pinset.
+  if (!isSearch(values) || (largest && limit === 0)) {
+    yield* batchesOf(all(selection))
     return
-  }
-  await requireExtended(client, 'search the pinset')
-  const selection = {
-    ...(name !== '' && { name, match }),
-    metadata,
-    ...(replicas.length > 0 && { replicas }),
-    ...(peer !== '' && { peer: await resolvePeer(client, peer) }),
-    ...(owner !== '' && { owner }),
-    ...(newest && { order: 'newest' as const })
   }
   let left = limit === 0 ? Infinity : limit
   let cursor: string | undefined
@@ -118,7 +140,7 @@ export async function countStatuses(client: ClusterClient, filter: StatusFilter,
 
 /** @throws ExitError if there are flags that select pins, which would be ignored */
 export function refuseSelection(given: ReadonlySet<string>, other: string): void {
-  const flag = Object.keys(selectionFlags).find((name) => given.has(name))
+  const flag = Object.keys({ ...selectionFlags, ...sizeFlags }).find((name) => given.has(name))
   if (flag !== undefined) throw new ExitError(`error : --${flag} cannot be combined with ${other}`)
 }
 

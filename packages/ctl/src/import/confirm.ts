@@ -72,7 +72,8 @@ class Census {
     const elapsed = performance.now() - this.#start
     const counts = { complete: 0, pending: 0, missing: failed.size }
     this.#check ??= await this.#readPins()
-    for await (const [cid, verdict] of this.#check.run(destination)) {
+    for await (const [pin, verdict] of this.#check.run(destination)) {
+      const { cid } = pin
       if (verdict.state === 'missing' && elapsed > GRACE) this.#hasFailed.add(cid.bytes)
       // Without a wait, a pin that had failed before this run still counts as failed. Otherwise, each run would retry
       // it, see it as pending, and never report a permanent failure.
@@ -84,7 +85,7 @@ class Census {
           verdict.state === 'missing'
             ? verdict.reason
             : `pinning failed and is being retried. Run "status --why ${cidToText(cid)}"`,
-          { cid }
+          { pin }
         )
     }
     const absent = listed.size - counts.complete - counts.pending - counts.missing

@@ -1,8 +1,9 @@
-import { emptyPin } from '@ipfs-cluster/api'
+import { emptyPin, POLICY_KEY } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { EXIT } from '../exit-status.ts'
+import { shortTime } from '../output/text/humanize.ts'
 import { confirm } from './confirm.ts'
 import type { ImportInit, ImportRun } from './interface.ts'
 import { Inventory } from './inventory.ts'
@@ -12,6 +13,7 @@ import type { SourcePin } from './sources/interface.ts'
 import { Spool } from './spool.ts'
 import { transfer } from './transfer.ts'
 
+export { ignoredWarning } from '../list/row.ts'
 export { Destination } from './destination.ts'
 export { Gateway } from './gateway.ts'
 export { Placement } from './placement.ts'
@@ -43,6 +45,7 @@ export async function importPins(init: ImportInit): Promise<void> {
   await using work = new Spool()
   for await (const pin of distinctPins(run)) {
     const mayRetry = inventory.shortfall(pin.cid) !== undefined
+    if (!inventory.has(pin.cid)) init.report.drop(pin, droppedOptions(pin, init.placement.metadata))
     if (mayRetry || !inventory.isUpToDate(pin)) await work.add(newPin(run, pin))
   }
   await transfer(run, inStrongestMode(run, work), work.size)
@@ -86,13 +89,25 @@ async function* distinctPins({ source, listed, inventory, report }: ImportRun): 
   }
 }
 
-function newPin({ source, options, placement }: ImportRun, pin: SourcePin): Pin {
+function newPin({ source, options, placement, keepsFactors }: ImportRun, { original, ...pin }: SourcePin): Pin {
+  const { replicationFactorMin = 0, replicationFactorMax = 0 } = original ?? {}
   return {
     ...emptyPin(pin.cid),
     ...pin,
+    ...(keepsFactors && { replicationFactorMin, replicationFactorMax }),
     ...options,
     metadata: { ...metadataFor(pin, source.label), ...options.metadata, ...placement.metadata }
   }
+}
+
+/** Describes the options of a source that a new pin does not get. @param placed - the metadata of `--policy` */
+function droppedOptions({ metadata, original }: SourcePin, placed: Readonly<Record<string, string>>): string[] {
+  const policy = metadata?.[POLICY_KEY]
+  return [
+    original !== undefined && original.expireAt.seconds > 0 && `the expiry ${shortTime(original.expireAt)}`,
+    Boolean(policy) && policy !== placed[POLICY_KEY] && `the policy ${JSON.stringify(policy)}`,
+    original?.type === 'meta-pin' && 'the sharding'
+  ].filter((text) => text !== false)
 }
 
 async function* inStrongestMode({ listed }: ImportRun, pins: Spool): AsyncGenerator<Pin, void, void> {

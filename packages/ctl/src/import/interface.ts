@@ -17,6 +17,8 @@ export interface ImportInit {
   readonly report: Report
   /** Options of new pins. */
   readonly options: Partial<PinOptions>
+  /** Gives new pins the replication factors that they have at the source. */
+  readonly keepsFactors: boolean
   readonly placement: Placement
   readonly factorHint: FactorHint
   /** Number of parallel requests. */

@@ -37,7 +37,7 @@ export class Inventory {
       report.progress('Reading the pinset', inventory.#pins.size)
     }
     let checked = 0
-    for await (const [cid, { state }] of check.run(destination)) {
+    for await (const [{ cid }, { state }] of check.run(destination)) {
       if (state !== 'complete') inventory.#incomplete.add(cid.bytes, state === 'pending' ? PENDING : MISSING)
       report.progress('Checking replicas', ++checked, inventory.#pins.size)
     }

@@ -51,6 +51,6 @@ async function pruneOne(
     report.record(changes.expireAt === undefined ? 'updated' : 'pruned', pin)
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
-    report.fail(`cannot prune the pin: ${error.message}`, { cid })
+    report.fail(`cannot prune the pin: ${error.message}`, { pin })
   }
 }

@@ -1,8 +1,8 @@
 import { replicasOf, shortfallOf, verdictOf } from '@ipfs-cluster/api'
 import type { CountedPinInfo, Pin, Replica } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
-import type { CID } from 'multiformats/cid'
 import type { Destination } from './destination.ts'
+import type { NamedPin } from './report.ts'
 
 /** Whether a pin has its minimum number of replicas, can still get them, or cannot. */
 export type Verdict = { state: 'complete' | 'pending' } | { state: 'missing'; reason: string }
@@ -42,30 +42,30 @@ export class ReplicaCheck {
   /** Yields a verdict for each pin that is in the pinset, except for shards. */
   async *run(
     destination: Pick<Destination, 'status' | 'statuses' | 'peerRoles'>
-  ): AsyncGenerator<[CID, Verdict], void, void> {
+  ): AsyncGenerator<[NamedPin, Verdict], void, void> {
     if (this.#byMinimum.size === 0) return
-    const sharded: CID[] = []
+    const sharded: NamedPin[] = []
     const peerRoles = await destination.peerRoles()
     // A Go peer does not link shards to their root, so there the worst shard stands for all sharded content.
     let worstShard: Verdict = { state: 'complete' }
     for await (const info of destination.statuses()) {
-      const { cid } = info
+      const { cid, name } = info
       const [minimum] = this.#byMinimum.entries().find(([, pins]) => pins.has(cid.bytes)) ?? []
       if (minimum === undefined) continue
       let verdict = progressOf({ ...info, peerRoles }, minimum)
       // Go peers confirm a direct pin only in the status of that single CID, so that status is requested too.
       if (verdict.state === 'missing' && this.#direct.has(cid.bytes))
         verdict = progressOf(await destination.status(cid), minimum)
-      if (Object.values(info.peerMap).some(({ status }) => status === 'sharded')) sharded.push(cid)
-      else if (!this.#shards.has(cid.bytes)) yield [cid, verdict]
+      if (Object.values(info.peerMap).some(({ status }) => status === 'sharded')) sharded.push({ cid, name })
+      else if (!this.#shards.has(cid.bytes)) yield [info, verdict]
       else if (verdict.state === 'missing') worstShard = { ...verdict, reason: `a shard has ${verdict.reason}` }
       else if (worstShard.state === 'complete') worstShard = verdict
     }
-    for (const cid of sharded) {
-      const { shards } = await destination.status(cid)
-      if (shards === undefined) yield [cid, worstShard]
-      else if (shards.state === 'stored') yield [cid, { state: 'complete' }]
-      else yield [cid, shards.state === 'pending' ? { state: 'pending' } : { state: 'missing', reason: shards.reason }]
+    for (const pin of sharded) {
+      const { shards } = await destination.status(pin.cid)
+      if (shards === undefined) yield [pin, worstShard]
+      else if (shards.state === 'stored') yield [pin, { state: 'complete' }]
+      else yield [pin, shards.state === 'pending' ? { state: 'pending' } : { state: 'missing', reason: shards.reason }]
     }
   }
 }

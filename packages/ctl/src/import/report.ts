@@ -2,9 +2,9 @@ import { cidToText, escapeControls } from '@ipfs-cluster/api'
 import type { Pin, PinResult } from '@ipfs-cluster/api'
 import { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
-import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import type { Output } from '../output/output.ts'
+import { pinLabel } from '../output/pin.ts'
 import type { Printer } from '../output/printer.ts'
 import { countOf, sizeOf } from '../output/text/humanize.ts'
 import { printWarning } from '../pin/overwritten.ts'
@@ -19,7 +19,9 @@ const VERBS = { added: 'add', updated: 'update', retried: 'retry', pruned: 'prun
 type Action = keyof typeof VERBS
 
 /** See docs/reference/pin-import.md#output. */
-type Counts = Record<Action | 'listed' | 'complete' | 'pending' | 'missing' | 'temporary' | 'bytes', number>
+type Counts = Record<Action | 'listed' | 'complete' | 'pending' | 'missing' | 'temporary' | 'dropped' | 'bytes', number>
+
+export type NamedPin = Pick<Pin, 'cid' | 'name'>
 
 interface ReportInit {
   readonly label: string
@@ -39,6 +41,7 @@ export class Report {
     pending: 0,
     missing: 0,
     temporary: 0,
+    dropped: 0,
     bytes: 0
   }
   isListingComplete = true
@@ -48,7 +51,7 @@ export class Report {
   readonly #stderr: TextSink
   readonly #init: ReportInit
   readonly #line: LiveLine
-  readonly #errors: { cid: string | null; message: string }[] = []
+  readonly #errors: { cid: string | null; name: string; message: string }[] = []
   #step: { name: string; done: number; total?: number | undefined } = { name: 'Waiting for the peer', done: 0 }
 
   constructor(output: Output, stderr: TextSink, init: ReportInit) {
@@ -82,19 +85,26 @@ export class Report {
     this.#output.raw(`would ${VERBS[action]} ${cidToText(cid)}${name && ` ${escapeControls(name)}`}\n`)
   }
 
+  /** Reports the options of a new pin that the import does not copy, if there are any. */
+  drop(pin: NamedPin, options: readonly string[]): void {
+    if (options.length === 0) return
+    this.counts.dropped++
+    this.warn({ ...pin, warning: `${this.#init.isDryRun ? 'would drop' : 'dropped'} ${options.join(' and ')}` })
+  }
+
   /** Prints the warning that the peer has returned with a pin, if any. */
-  warn(pin: PinResult): void {
+  warn(pin: NamedPin & Pick<PinResult, 'warning'>): void {
     if (pin.warning === undefined || this.#init.isQuiet) return
     this.#line.clear()
     printWarning(this.#stderr, pin)
   }
 
-  fail(message: string, { cid, status = EXIT.refused }: { cid?: CID; status?: number } = {}): void {
-    const text = cid === undefined ? null : cidToText(cid)
+  fail(message: string, { pin, status = EXIT.refused }: { pin?: NamedPin; status?: number } = {}): void {
     this.status ||= status
-    if (this.#errors.length < MAX_ERRORS) this.#errors.push({ cid: text, message })
+    if (this.#errors.length < MAX_ERRORS)
+      this.#errors.push({ cid: pin === undefined ? null : cidToText(pin.cid), name: pin?.name ?? '', message })
     this.#line.clear()
-    this.#stderr.write(`error : ${text === null ? '' : `${text}: `}${escapeControls(message)}\n`)
+    this.#stderr.write(`error : ${escapeControls(pin === undefined ? message : `${pinLabel(pin)}: ${message}`)}\n`)
   }
 
   printSummary(): void {
@@ -131,6 +141,7 @@ function summaryText(counts: Counts, { label, isDryRun }: ReportInit, isListingC
     `Changes:  ${list('added', 'updated', 'retried', 'pruned')}${isDryRun ? ' (dry run)' : ''}`,
     counts.bytes > 0 && `Fetched:  ${sizeOf(counts.bytes)}`,
     `Content:  ${list('complete', 'pending', 'missing')}`,
+    counts.dropped > 0 && `Dropped:  the expiry, policy or sharding of ${countOf(counts.dropped)}`,
     counts.temporary > 0 &&
       `Warning:  ${countOf(counts.temporary)} already existed with an expiry or for a user, and can disappear.`,
     counts.pending > 0 &&

@@ -131,14 +131,9 @@ async function* counted({ report }: ImportRun, car: AsyncIterable<Uint8Array>): 
   }
 }
 
-function fail(
-  { failed, report, factorHint }: ImportRun,
-  { cid }: Pin,
-  message: string,
-  code: string | undefined
-): void {
-  failed.add(cid.bytes)
-  report.fail(withHint(message, factorHint({ code, message })), { cid })
+function fail({ failed, report, factorHint }: ImportRun, pin: Pin, message: string, code: string | undefined): void {
+  failed.add(pin.cid.bytes)
+  report.fail(withHint(message, factorHint({ code, message })), { pin })
 }
 
 /**

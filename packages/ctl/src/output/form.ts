@@ -5,7 +5,7 @@ import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 
 /** Output formats. */
-export const ENCODINGS = ['text', 'json', 'table', 'wide'] as const
+export const ENCODINGS = ['text', 'json', 'table', 'wide', 'csv'] as const
 export type Encoding = (typeof ENCODINGS)[number]
 
 /** Converts values to text. A form may buffer some, to align them. */
@@ -43,6 +43,11 @@ export const jsonForm: Form = {
 
 /** Control characters that JSON allows in strings. Escaping them does not change the value. */
 const RAW_CONTROLS = /[\u007f-\u009f\p{Bidi_Control}]/gu
+
+/** JSON on one line, which is safe for a terminal. */
+export function inlineJson(value: JsonValue): string {
+  return escapeControls(JSON.stringify(value))
+}
 
 /** JSON with the indentation of the Go release. */
 export function formatJson(value: JsonValue): string {

@@ -10,6 +10,7 @@ import {
   SizedPin
 } from '@ipfs-cluster/api'
 import type { PinOwner, Time } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { peerList } from './peer-list.ts'
@@ -50,6 +51,12 @@ export function sizedPinPrinter(nameOf: NameOf): FullPrinter<SizedPin> {
       return [{ columns: SIZED_COLUMNS, rows: [[...row, ownersText(pin.owners ?? [], name)]] }]
     }
   }
+}
+
+/** Names a pin in a message by its CID or path, and by its name if it has one. The result needs escaping. */
+export function pinLabel({ cid, name }: { cid: CID | string; name: string }): string {
+  const text = typeof cid === 'string' ? cid : cidToText(cid)
+  return name === '' ? text : `${text} (${name})`
 }
 
 /** Lists the owners of a pin, each with the name that it gave the pin if that differs from the name in the row. */

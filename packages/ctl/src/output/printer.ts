@@ -12,6 +12,8 @@ export interface Printer<T> {
   json(value: T): JsonValue
   /** Content for the formats `table` and `wide`, which escape it and lay it out. Without a view, they print `text`. */
   view?(value: T): readonly Block[]
+  /** The cells of a row by their headers, for a command that supports the format `csv`. */
+  readonly csv?: Readonly<Record<string, (value: T) => string | number>>
   /** Returns plain error messages for standard error, for errors that `text` prints only after the URL of a request. */
   reasons?(value: T): Iterable<string>
 }

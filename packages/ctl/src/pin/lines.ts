@@ -3,16 +3,10 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { explainSystemError, LIMITS } from '@ipfs-cluster/api'
 import { fileOrStdin, streamUserText } from '@ipfs-cluster/runtime'
 
-/** Line of a file, or an argument. */
 export interface Line {
-  /** Line number, from 1; undefined for an argument. */
-  readonly number?: number
+  /** Counted from 1. */
+  readonly number: number
   readonly text: string
-}
-
-/** Lines from the arguments, or from standard input for `-`. */
-export function linesOf(argv: readonly string[], io: Io): AsyncIterable<Line> | readonly Line[] {
-  return argv.length === 1 && argv[0] === '-' ? readLines(openInput('-', io)) : argv.map((text) => ({ text }))
 }
 
 /** Reads the text of a file, or of standard input for `-`. */

@@ -1,25 +1,22 @@
-import {
-  cidToText,
-  escapeControls,
-  parseCidOrRootPath,
-  parseTypedPath,
-  UNDEFINED_CID,
-  withHint
-} from '@ipfs-cluster/api'
-import type { BatchResult, PinOptions } from '@ipfs-cluster/api'
+import { BatchResult, cidToText, escapeControls, UNDEFINED_CID, withHint } from '@ipfs-cluster/api'
+import type { PinOptions } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
-import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
+import { requireExtended } from '../connection/extended.ts'
 import { EXIT } from '../exit-status.ts'
+import { messageAt } from '../list/row.ts'
+import type { ListedPin, Row } from '../list/row.ts'
 import { batchPrinter } from '../output/operator.ts'
 import type { Output } from '../output/output.ts'
+import { pinLabel } from '../output/pin.ts'
+import { countOf } from '../output/text/humanize.ts'
 import { namesFor } from '../peer-names.ts'
 import type { FactorHint } from '../factor-hint.ts'
-import type { Line } from './lines.ts'
+import { differencesBetween, previewText } from './differences.ts'
 import { pinAt } from './overwritten.ts'
 
 /** Parallel requests to peers of the Go release, which do not support batches. */
@@ -30,22 +27,23 @@ type Change = BatchChange & { readonly path?: string }
 
 /** Changes to many pins. */
 export interface ManyChanges {
-  /** Lines with a CID or path each. */
-  readonly lines: AsyncIterable<Line> | Iterable<Line>
-  /** Returns the change for a CID. */
-  readonly changeOf: (cid: CID) => BatchChange
+  readonly rows: AsyncIterable<Row> | Iterable<Row>
+  /** Returns the change for a row. */
+  readonly changeOf: (cid: CID, row: ListedPin) => BatchChange
   /** Called before a result is printed. */
-  readonly onResult?: (result: BatchResult) => void
+  readonly onResult?: (result: BatchResult, row: ListedPin) => void
+  /** Prints what the changes of pins would do, instead of making them. Not for removals. @default false */
+  readonly isPreview?: boolean
   /** @default no hints */
   readonly factorHint?: FactorHint
-  /** Exit status if a line is not a CID. */
-  readonly badLineStatus: number
+  /** Exit status if a row is invalid. */
+  readonly badRowStatus: number
   /** Returns the line below a table, given the number of successful changes. */
   readonly summary?: (count: number) => string
 }
 
 /**
- * Applies a change for each line, and prints the pins in the same order. Prints an error for each change that fails,
+ * Applies a change for each row, and prints the pins in the same order. Prints an error for each change that fails,
  * and continues.
  *
  * @returns exit status
@@ -54,72 +52,61 @@ export async function changeMany(
   client: ClusterClient,
   output: Output,
   { stdout, stderr }: Pick<Io, 'stdout' | 'stderr'>,
-  { lines, changeOf, onResult, factorHint, badLineStatus, summary }: ManyChanges
+  { rows, changeOf, onResult, isPreview = false, factorHint, badRowStatus, summary }: ManyChanges
 ): Promise<number> {
+  if (isPreview) await requireExtended(client, 'change pins with --dry-run')
   let status = 0
   let done = 0
-  /** Lines without a result yet: about a thousand, which the peer handles in parallel. */
-  const sent: Line[] = []
-  const total = Array.isArray(lines) ? ` of ${lines.length}` : ''
+  let changed = 0
+  let failed = 0
+  /** Rows without a result yet: about a thousand, which the peer handles in parallel. */
+  const sent: (Row & ListedPin)[] = []
+  const total = Array.isArray(rows) ? ` of ${rows.length}` : ''
   // On a terminal, the list of pins shows the progress, so only redirected output gets a progress line.
   const progress = stdout.isTTY === true ? undefined : new LiveLine(stderr)
-  const fail = ({ number, text }: Line, message: string, as: number): void => {
+  const fail = ({ place }: Row, message: string, as: number): void => {
     progress?.clear()
-    stderr.write(
-      `error : ${number === undefined ? '' : `line ${number}: `}${escapeControls(text)}: ${escapeControls(message)}\n`
-    )
+    stderr.write(`error : ${escapeControls(messageAt(place, message))}\n`)
     status = Math.max(status, as)
+    failed++
   }
-  const changes = readChanges(lines, changeOf, (line, error) => {
-    if (error === undefined) sent.push(line)
-    else fail(line, error, badLineStatus)
-  })
-  const printer = batchPrinter(await namesFor(client, output))
-  const results = (await client.isExtended()) ? changeInBatches(client, changes) : changeEach(client, changes)
+  async function* changes(): AsyncGenerator<Change, void, void> {
+    for await (const row of rows) {
+      if ('error' in row) {
+        fail(row, row.error, badRowStatus)
+        continue
+      }
+      sent.push(row)
+      const { target } = row
+      const change = changeOf(typeof target === 'string' ? UNDEFINED_CID : target, row)
+      yield { ...change, ...(isPreview && { dryRun: true }), ...(typeof target === 'string' && { path: target }) }
+    }
+  }
+  const printer = isPreview
+    ? { json: BatchResult.toJSON, text: previewText }
+    : batchPrinter(await namesFor(client, output))
+  const results = (await client.isExtended()) ? changeInBatches(client, changes()) : changeEach(client, changes())
   for await (const result of results) {
-    const line = sent.shift() ?? { text: `item ${result.line}` }
-    const message = result.error?.message
-    if (message === undefined) done++
-    else fail(line, withHint(message, factorHint?.({ code: result.errorCode, message })), EXIT.refused)
+    const row = sent.shift()
+    if (row === undefined) throw new ExitError('error : the peer has returned more results than there are changes')
+    const { pin, replaced, error, errorCode: code } = result
+    if (error === undefined) done++
+    else {
+      const label = pinLabel({ cid: row.target, name: result.name ?? row.options.name ?? '' })
+      fail(row, `${label}: ${withHint(error.message, factorHint?.({ code, message: error.message }))}`, EXIT.refused)
+    }
+    if (isPreview && pin && (replaced === undefined || differencesBetween(replaced, pin).length > 0)) changed++
     progress?.clear()
-    onResult?.(result)
-    output.print(printer, { ...result, line: line.number ?? result.line })
+    if (!isPreview) onResult?.(result, row)
+    output.print(printer, { ...result, line: row.place?.number ?? result.line })
     progress?.show(() => `${done}${total} done`)
   }
   progress?.clear()
-  if (output.isTable && summary !== undefined) {
-    output.end()
-    stderr.write(`${summary(done)}\n`)
-  }
+  output.end()
+  const failures = failed === 0 ? '' : ` See the ${countOf(failed, 'error')} above.`
+  if (isPreview) stderr.write(`Would add or change ${changed} of ${countOf(done)}.${failures}\n`)
+  else if (output.isTable && summary !== undefined) stderr.write(`${summary(done)}\n`)
   return status
-}
-
-async function* readChanges(
-  lines: ManyChanges['lines'],
-  changeOf: ManyChanges['changeOf'],
-  onLine: (line: Line, error?: string) => void
-): AsyncGenerator<Change, void, void> {
-  for await (const line of lines) {
-    let change
-    try {
-      change = readChange(line.text, changeOf)
-    } catch (error) {
-      onLine(line, messageOf(error))
-      continue
-    }
-    onLine(line)
-    yield change
-  }
-}
-
-function readChange(text: string, changeOf: ManyChanges['changeOf']): Change {
-  try {
-    return changeOf(parseCidOrRootPath(text))
-  } catch (error) {
-    const change = changeOf(UNDEFINED_CID)
-    if (change.op === 'set' || !/[/:]/.test(text)) throw error
-    return { ...change, path: parseTypedPath(text).text }
-  }
 }
 
 /** Sends changes in batches. A batch takes only CIDs, so each path ends the batch and gets its own request. */
@@ -158,6 +145,11 @@ async function changeOne(client: ClusterClient, { path, ...change }: Change, lin
     if (change.op === 'rm')
       return { line, pin: await client.unpinPath(target, { force: change.force, dryRun: change.dryRun }) }
     if (change.op === 'set') throw new TypeError('only a batch can change pins')
+    if (change.dryRun === true) {
+      const { cid = UNDEFINED_CID } = await client.contentStat(target.slice(1))
+      const [result] = await Array.fromAsync(client.pinBatch([{ ...change, cid }]))
+      return { ...result, line }
+    }
     const { cid: _cid, op: _op, ...rest } = change
     // Only `pin set` removes metadata, with null values, so the options of this change contain none.
     const options = rest as Partial<PinOptions>

@@ -3,6 +3,7 @@ import type { Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
 import { isWatched } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { pinLabel } from '../output/pin.ts'
 
 /** Milliseconds to wait for the existing pin, if it is only needed for a hint. */
 const REQUEST_TIMEOUT = 1000
@@ -41,8 +42,8 @@ export class OverwrittenReport {
 /**
  * Prints the warning that the peer returned with a pin, if any. It explains why the pin differs from the given options.
  */
-export function printWarning(stderr: TextSink, pin: PinResult | undefined): void {
-  if (pin?.warning !== undefined) stderr.write(`warning: ${cidToText(pin.cid)}: ${escapeControls(pin.warning)}\n`)
+export function printWarning(stderr: TextSink, pin: Pick<PinResult, 'cid' | 'name' | 'warning'> | undefined): void {
+  if (pin?.warning !== undefined) stderr.write(`warning: ${escapeControls(`${pinLabel(pin)}: ${pin.warning}`)}\n`)
 }
 
 /** The pin that pinning a path with these options would overwrite; undefined if there is none, or it is unknown. */

@@ -11,6 +11,7 @@ import { EXIT } from '../exit-status.ts'
 import { outcomeOf } from './outcome.ts'
 import type { WaitGoal, WaitTarget } from './outcome.ts'
 import { poll } from './poll.ts'
+import { PeerProgress } from './progress.ts'
 import { NoReplyError, untilReply } from './retry.ts'
 
 export interface WaitOptions extends WaitGoal {
@@ -55,12 +56,13 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
   let { onRootChecked } = options
   let isExplained = false
   let failedAt: number | undefined
+  const peers = new PeerProgress()
   try {
     for (let delay = FIRST_DELAY; ; delay = Math.min(delay * 2, MAX_DELAY)) {
       await sleep(delay, undefined, { signal })
       const checkRoot = onRootChecked !== undefined && performance.now() - start >= GRACE
       const read = (each: AbortOptions): Promise<CountedPinInfo> =>
-        client.status(cid, { ...each, counted: isPin, checkRoot })
+        client.status(cid, { ...each, counted: isPin, checkRoot, details: isPin && line?.isVisible === true })
       const info = await untilReply(read, { signal, line })
       if (checkRoot) {
         line?.clear()
@@ -72,7 +74,8 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
         isPin ? await staying(client, info, options, signal) : info,
         options
       )
-      line?.show(() => `waiting: ${escapeControls(progress)}`)
+      const lines = isPin ? peers.lines(info, performance.now()) : []
+      line?.show(() => [`waiting: ${progress}`, ...lines])
       if (state === 'stored') return info
       failedAt = state === 'pending' ? undefined : (failedAt ?? performance.now())
       if (failedAt !== undefined && performance.now() - failedAt >= GRACE) {

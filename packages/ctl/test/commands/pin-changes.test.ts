@@ -49,7 +49,7 @@ describe('pin rm', () => {
     await using peer = await peerOf()
     const { status, stdout, stderr } = await run(['--host', peer.host, 'pin', 'rm', A, B, 'bogus', `/ipfs/${C}`])
     expect({ status, removed: cidsOf(stdout) }).toEqual({ status: 2, removed: [A, C] })
-    expect(stderr).toMatch(/^error : bogus: .*\nerror : Qm\w+: pin is not part of the pinset\n$/)
+    expect(stderr).toMatch(/^error : invalid CID "bogus"\nerror : Qm\w+: pin is not part of the pinset\n$/)
     expect(sentTo(peer, '/pins/batch')).toEqual([A, B, C].map((cid) => ({ op: 'rm', cid })))
   })
 

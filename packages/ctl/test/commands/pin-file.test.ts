@@ -30,7 +30,7 @@ describe('pin add -', () => {
     const outcome = await run(['--host', peer.host, 'pin', 'add', '-', '--name', 'n', '-r', '2'], {}, { stdin })
     expect(outcome.status).toBe(2)
     expect(outcome.stdout.split('\n').map((line) => line.slice(0, A.length))).toEqual([A, C.slice(0, A.length), ''])
-    expect(outcome.stderr).toMatch(/^error : line 4: not a cid: .*\nerror : line 5: Qm.*: disk full\n$/)
+    expect(outcome.stderr).toMatch(/^error : line 4: invalid CID "not"\nerror : line 5: Qm.*: disk full\n$/)
     const sent = (peer.bodies[1] ?? '').trim().split('\n')
     expect(sent.map((line) => JSON.parse(line))).toEqual(
       [A, B, C].map((cid) => expect.objectContaining({ cid, name: 'n', replication_factor_max: 2 }))

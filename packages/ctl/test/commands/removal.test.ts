@@ -47,7 +47,7 @@ describe('pin rm', () => {
     await ctl(`pin add /ipfs/${directory}/file`)
     for (let i = 0; i < 2; i++) expect((await ctl(`pin rm ${a} /ipfs/${directory}/file --dry-run`)).status).toBe(0)
     expect((await served.root.rest(`DELETE /pins/${a}?dry-run=true`)).status).toBe(400)
-    for (const members of [{ dryRun: true }, { dry_run: 'true' }, { op: 'add', dry_run: true }]) {
+    for (const members of [{ dryRun: true }, { dry_run: 'true' }, { op: 'add', dry_run: 1 }]) {
       const { lines } = await served.root.rest('POST /pins/batch', { op: 'rm', cid: a, ...members })
       expect(lines).toMatchObject([{ error: { code: 400 } }])
     }

@@ -36,6 +36,14 @@ describe('LiveLine', () => {
     expect(terminal.text).toBe(`${CLEAR}one${CLEAR}`)
   })
 
+  it('clears each of several lines', () => {
+    const terminal = sink(true)
+    const line = new LiveLine(terminal)
+    line.show(() => ['one', 'two\nthree'])
+    line.clear()
+    expect(terminal.text).toBe(`${CLEAR}one\ntwo\\nthree${CLEAR}\u001b[A\u001b[K`)
+  })
+
   it('writes nothing to a pipe', () => {
     const pipe = sink(false)
     const line = new LiveLine(pipe)

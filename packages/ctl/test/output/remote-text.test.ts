@@ -54,7 +54,8 @@ it.each([
   await using peer = await cannedPeer(
     (request) => RESPONSES.find(([route]) => route.test(request))?.[1] ?? { document }
   )
-  for (const encoding of ENCODINGS) {
+  // Only `pin ls` prints CSV, and the tests of its cells cover that.
+  for (const encoding of ENCODINGS.filter((each) => each !== 'csv')) {
     for (const isTTY of [false, true]) {
       const argv = [...line.split(' '), '--host', peer.host, '--enc', encoding]
       const { status, stdout, stderr } = await run(argv, { TERM: 'dumb' }, { isTTY, columns: 200 })

@@ -5,6 +5,7 @@ import { isAnsiTerminal, writeControl } from './terminal.ts'
 /** Milliseconds between two updates of the line. */
 const INTERVAL = 100
 const CLEAR = '\r\u001b[K'
+const CLEAR_ABOVE = '\u001b[A\u001b[K'
 
 /** Milliseconds at the start of a command without progress. A script that captures a terminal gets only the result. */
 const DELAY = 1000
@@ -35,7 +36,8 @@ export function isWatched(sink: TextSink): boolean {
 export class LiveLine {
   readonly #sink: TextSink | undefined
   readonly #start: number
-  #isShown = false
+  /** The number of lines on the screen. */
+  #height = 0
   #next = 0
   /** Shows the last text at the start, since a command that waits may not update it again. */
   #deferred: NodeJS.Timeout | undefined
@@ -46,8 +48,13 @@ export class LiveLine {
     this.#start = starts.get(sink) ?? 0
   }
 
-  /** @param text - called only if the line is updated */
-  show(text: () => string): void {
+  /** False if nothing is ever shown, so that the progress need not be requested. */
+  get isVisible(): boolean {
+    return this.#sink !== undefined
+  }
+
+  /** @param text - returns the line, or several. It is called only for an update */
+  show(text: () => string | readonly string[]): void {
     const now = performance.now()
     if (this.#sink === undefined || now < this.#next) return
     clearTimeout(this.#deferred)
@@ -56,17 +63,24 @@ export class LiveLine {
       return
     }
     this.#next = now + INTERVAL
-    this.#isShown = true
-    writeControl(this.#sink, CLEAR)
-    this.#sink.write(clip(escapeControls(text()), this.#sink.columns || Infinity))
+    const columns = this.#sink.columns || Infinity
+    const lines = [text()].flat().map((line) => clip(escapeControls(line), columns))
+    writeControl(this.#sink, erase(this.#height))
+    this.#height = lines.length
+    this.#sink.write(lines.join('\n'))
   }
 
   /** Removes the line. Must be called before any other output. */
   clear(): void {
     clearTimeout(this.#deferred)
-    if (this.#isShown && this.#sink !== undefined) writeControl(this.#sink, CLEAR)
-    this.#isShown = false
+    if (this.#height > 0 && this.#sink !== undefined) writeControl(this.#sink, erase(this.#height))
+    this.#height = 0
   }
+}
+
+/** Erases the line of the cursor, and as many above it as a text of this height has. */
+function erase(height: number): string {
+  return CLEAR + CLEAR_ABOVE.repeat(Math.max(0, height - 1))
 }
 
 /**

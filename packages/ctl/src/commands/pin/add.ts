@@ -1,5 +1,5 @@
 import type { BatchResult } from '@ipfs-cluster/api'
-import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
@@ -11,12 +11,15 @@ import {
   expireInFlag,
   metadataFlag,
   nameFlag,
+  refuseTogether,
   replicationFlags
 } from '../../arguments/flags.ts'
 import { readPath } from '../../arguments/parse.ts'
 import { policyFlag } from '../../arguments/policy.ts'
+import type { ListedPin } from '../../list/row.ts'
 import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
-import { OverwrittenReport, pinAt } from '../../pin/overwritten.ts'
+import { OverwrittenReport, pinAt, printWarning } from '../../pin/overwritten.ts'
+import { optionsOfRow } from '../../pin/row-options.ts'
 
 const flags = {
   name: nameFlag,
@@ -26,11 +29,14 @@ const flags = {
   metadata: metadataFlag,
   allocations: allocationsFlag,
   mode: string({ default: 'recursive', summary: MODE_SUMMARY }),
+  'dry-run': bool({ summary: 'print what would be added or changed, without doing it' }),
   ...pinResultFlags
 }
 
 /** The number of pins of a batch whose root blocks are checked. Each check is a request to all peers. */
 const MAX_CHECKED = 10
+
+const UNSHARDED = 'the list describes sharded content, but this pin is replicated as a whole'
 
 type Values = FlagValues<typeof flags>
 
@@ -51,8 +57,10 @@ including its name, metadata and expiry. To change only the options that you
 specify, use "pin set". The pin keeps its placement policy unless you pass
 --policy. Other replication factors replace the default policy, but no other.
 
-To pin many CIDs, pass them as arguments, or use "pin add -" to read one CID
-per line from standard input. Only the first ten are checked for content.
+To pin many CIDs, pass them as arguments, or use "pin add -" to read a list from
+standard input: lines of "CID [NAME]", JSON objects, or CSV with a column "cid".
+Each pin gets the options in its row, and flags override them. Only the first
+ten pins are checked for content.
 `
   static override usage = '<CID|Path>...'
   static override strict = false
@@ -64,7 +72,7 @@ per line from standard input. Only the first ten are checked for content.
   async run(): Promise<number> {
     const { args, argv, flags, given } = this.input(PinAddCommand)
     this.#warnOfMode(flags.mode)
-    if (areMany(argv)) return this.#pinAll(argv, flags, given)
+    if (areMany(argv) || flags['dry-run']) return this.#pinAll(argv, flags, given)
     return this.ask(async (client, output) => {
       const options = await withPlacement(client, givenOptions(flags, given), flags, given)
       const path = readPath(args.path ?? '')
@@ -84,29 +92,32 @@ per line from standard input. Only the first ten are checked for content.
   }
 
   async #pinAll(argv: readonly string[], flags: Values, given: ReadonlySet<string>): Promise<number> {
+    if (flags['dry-run']) refuseTogether(given, 'dry-run', ['wait'])
     if (flags.wait) {
       throw new ExitError(
         'error : --wait supports only a single CID. To track several pins, run "status --filter error,queued,pinning"'
       )
     }
-    const { linesOf } = await import('../../pin/lines.ts')
+    const { givenRows } = await import('../../list/given-rows.ts')
     const { changeMany } = await import('../../pin/many.ts')
-    const lines = linesOf(argv, this.context)
+    const rows = givenRows(argv, this.context, true)
     return this.ask(async (client, output) => {
       const options = await withPlacement(client, givenOptions(flags, given), flags, given)
-      const changeOf = (cid: CID): BatchChange => ({ cid, ...options })
+      const changeOf = (cid: CID, row: ListedPin): BatchChange => ({ cid, ...optionsOfRow(row.options, options) })
       const report = new OverwrittenReport(this.context.stderr)
       const toCheck: CID[] = []
-      const onResult = ({ replaced, pin }: BatchResult): void => {
+      const onResult = ({ replaced, pin }: BatchResult, { isSharded = false }: ListedPin): void => {
         report.add(replaced, pin)
+        if (isSharded && pin?.type === 'pin') printWarning(this.context.stderr, { ...pin, warning: UNSHARDED })
         if (pin !== undefined && toCheck.length < MAX_CHECKED) toCheck.push(pin.cid)
       }
       const status = await changeMany(client, output, this.context, {
-        lines,
+        rows,
+        isPreview: flags['dry-run'],
         changeOf,
         onResult,
         factorHint: this.factorHint,
-        badLineStatus: 1
+        badRowStatus: 1
       })
       report.finish()
       if (!flags['no-status'] && (await client.isExtended())) await this.#checkRoots(client, toCheck)

@@ -1,7 +1,7 @@
-import { replicationFailure } from '@ipfs-cluster/api'
+import { escapeControls, replicationFailure } from '@ipfs-cluster/api'
 import { bool, duration, ExitError, int, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
-import { replicationFlags, waitFlags } from '../../arguments/flags.ts'
+import { refuseTogether, replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
 import { givenFactors } from '../../factor-hint.ts'
@@ -19,6 +19,7 @@ const flags = {
   }),
   ...replicationFlags,
   policy: policyFlag,
+  'keep-replication': bool({ summary: 'give new pins the replication factors that they have in the list or cluster' }),
   metadata: strings({ form: 'key', summary: 'additional metadata of new pins as key=value (repeatable)' }),
   prune: bool({ summary: 'set an expiry on imported pins that the source no longer lists' }),
   'prune-after': duration({ default: '168h', summary: 'duration until pruned pins expire' }),
@@ -44,9 +45,10 @@ mirror up to date. The replication flags and --policy also apply to the pins of
 earlier imports. Any other pin is never changed, but counts as missing if it has
 too few replicas.
 
-Credentials have the form TOKEN or basic:USER:PASSWORD. A file has one CID per
-line with an optional name, or is the output of "ipfs pin ls", "ipfs pin remote
-ls" or "ipfs-cluster-service state export".
+Credentials have the form TOKEN or basic:USER:PASSWORD. A file has lines of
+"CID [NAME]", JSON objects, or CSV with a column "cid". It can be the output of
+"ipfs pin ls", or of "pin ls" with "--enc csv" or "--enc json". New pins get no
+expiry, policy or sharding from the source, and each such pin is reported.
 
 The exit status is 1 if the listing of the source is incomplete, 2 if content
 is missing or pruning was refused, and 62 after --wait-timeout.
@@ -60,7 +62,7 @@ is missing or pruning was refused, and 62 after --wait-timeout.
     this.#checkFactors(flags)
     const requested = givenOptions({ ...flags, name: '', 'expire-in': '' }, given)
     // Help and completion load every command, and must not load the IPLD codecs.
-    const { Destination, Gateway, importPins, openSource, Placement, Remote, Report } =
+    const { Destination, Gateway, ignoredWarning, importPins, openSource, Placement, Remote, Report } =
       await import('../../import/index.ts')
     const { 'dry-run': isDryRun, 'stall-timeout': stallTimeout } = flags
     const { env, stderr } = this.context
@@ -74,7 +76,9 @@ is missing or pruning was refused, and 62 after --wait-timeout.
     const gateway = given.has('gateway')
       ? new Gateway(await Remote.open(flags.gateway, '/ipfs', gatewayInit))
       : undefined
-    const source = await openSource(flags.from, this.context, sourceInit)
+    const onIgnored = (columns: readonly string[]): unknown =>
+      flags.quiet || stderr.write(`warning: ${escapeControls(ignoredWarning(columns))}\n`)
+    const source = await openSource(flags.from, this.context, { ...sourceInit, onIgnored })
     const label = flags.label || source.label
     return this.ask(async (client, output) => {
       const report = new Report(output, stderr, { label, isDryRun, isQuiet: flags.quiet })
@@ -88,6 +92,7 @@ is missing or pruning was refused, and 62 after --wait-timeout.
           gateway,
           report,
           options,
+          keepsFactors: flags['keep-replication'],
           placement: new Placement(destination, givenFactors(flags), stages),
           factorHint: this.factorHint,
           concurrency: flags.concurrency,
@@ -119,6 +124,11 @@ function checkFlags(values: FlagValues<typeof flags>, given: ReadonlySet<string>
   }
   for (const [flag, required] of Object.entries(requirements)) {
     if (given.has(flag) && !given.has(required)) throw new ExitError(`error : --${flag} requires --${required}`)
+  }
+  if (values['keep-replication']) {
+    refuseTogether(given, 'keep-replication', [...Object.keys(replicationFlags), 'policy'])
+    if (/^(kubo|pinning-service)=/.test(values.from))
+      throw new ExitError('error : this source has no replication factors. Omit --keep-replication')
   }
   for (const flag of ['prune-after', 'stall-timeout'] as const) {
     if (values[flag] <= 0) throw new ExitError(`error : --${flag} must be positive`)

@@ -8,8 +8,8 @@ import { namesFor } from '../../peer-names.ts'
 export class PinMeasureCommand extends CtlCommand {
   static override summary = 'Measure pins of unknown size'
   static override description = `
-Peers record the size of new content automatically. Use this command for
-older pins, such as those of a cluster that ran the Go release.
+Peers record the size of new content, and slowly measure older pins, such as
+those of a cluster that ran the Go release. This command does so at full speed.
 
 Without a CID, the contacted peer measures the pins that it stores, and all
 sharded pins. To measure the entire pinset, run the command on each peer.

@@ -28,10 +28,10 @@ If users or aliases also own the CID, it stays pinned, and the command lists
 them. If only they own it, the command fails. With --force, their pin requests
 fail, and an alias that serves the CID goes offline.
 
-To unpin many CIDs, pass them as arguments, or use "pin rm -" to read one
-CID per line from standard input. If a pin cannot be
-removed, the command prints the reason, continues with the remaining pins,
-and exits with status 2.
+To unpin many CIDs, pass them as arguments, or use "pin rm -" to read a list
+from standard input: lines of "CID [NAME]", JSON objects, or CSV with a column
+"cid". If a pin cannot be removed, the command prints the reason, continues with
+the remaining pins, and exits with status 2.
 `
   static override usage = '<CID|Path>...'
   static override strict = false
@@ -65,20 +65,20 @@ and exits with status 2.
   }
 
   async #removeAll(argv: readonly string[], options: UnpinOptions): Promise<number> {
-    const { linesOf } = await import('../../pin/lines.ts')
+    const { givenRows } = await import('../../list/given-rows.ts')
     const { changeMany } = await import('../../pin/many.ts')
-    const lines = linesOf(argv, this.context)
+    const rows = givenRows(argv, this.context, true)
     return this.ask(async (client, output) => {
       await requireSupport(client, options)
       let kept = 0
       return changeMany(client, output, this.context, {
-        lines,
+        rows,
         changeOf: (cid) => ({ op: 'rm', cid, ...options }),
         onResult: ({ pin }) => {
           if (pin !== undefined) this.#report(pin, options)
           if (pin?.owners !== undefined && !options.force) kept++
         },
-        badLineStatus: 2,
+        badRowStatus: 2,
         summary: (count) => `${options.dryRun ? 'Would remove' : 'Removed'} ${countOf(count - kept)} from the pinset.`
       })
     })

@@ -1,21 +1,25 @@
-import { cidToText, POLICY_KEY } from '@ipfs-cluster/api'
+import { hasFactors, POLICY_KEY } from '@ipfs-cluster/api'
 import type { Pin, PinChanges } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
-import type { ClusterClient } from '@ipfs-cluster/client'
+import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
+import type { CID } from 'multiformats/cid'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { readChoice } from '../../arguments/access.ts'
-import { allocationsFlag, replicationFlags, waitFlags } from '../../arguments/flags.ts'
+import { allocationsFlag, refuseTogether, replicationFlags, waitFlags } from '../../arguments/flags.ts'
+import type { ListedPin, Row } from '../../list/row.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
-import type { Line } from '../../pin/lines.ts'
 import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
 import { printWarning } from '../../pin/overwritten.ts'
+import { changesOfRow, statesPlacement } from '../../pin/row-options.ts'
 import { waitFor } from '../../wait/pin-wait.ts'
 
 const NEVER = 'never'
+const NOTHING_TO_CHANGE =
+  'error : nothing to change. Specify --rmin, --rmax, --policy, --name, --metadata or --expire-in'
 const PLACEMENT = ['policy', 'mode', 'allocations']
 
 const flags = {
@@ -30,6 +34,7 @@ const flags = {
   allocations: allocationsFlag,
   mode: string({ summary: MODE_SUMMARY }),
   all: bool({ summary: 'change all pins of the cluster' }),
+  'dry-run': bool({ summary: 'print the changes without making them' }),
   ...waitFlags('the pin has its minimum number of replicas on the peers that keep it')
 }
 
@@ -53,8 +58,14 @@ change the number of replicas of every pin:
 
   ipfs-cluster-ctl pin set --all --rmin 2 --rmax 3
 
-Use "pin set -" to read one CID per line from standard input. If a pin
-cannot be changed, the command prints the reason, continues with the
+Use "pin set -" to read a list from standard input: lines of "CID [NAME]", JSON
+objects, or CSV with a column "cid". Each pin gets the options in its row, and a
+missing column changes nothing. To rename many pins, edit them in a spreadsheet:
+
+  ipfs-cluster-ctl --enc csv pin ls > pins.csv
+  ipfs-cluster-ctl pin set --dry-run - < pins.csv
+
+If a pin cannot be changed, the command prints the reason, continues with the
 remaining pins, and exits with status 2.
 `
   static override usage = '<CID>...'
@@ -65,11 +76,9 @@ remaining pins, and exits with status 2.
   async run(): Promise<number> {
     const { argv, flags, given } = this.input(PinSetCommand)
     const requested = readChanges(flags, given)
-    if (Object.keys(requested).length === 0 && !PLACEMENT.some((flag) => given.has(flag))) {
-      throw new ExitError(
-        'error : nothing to change. Specify --rmin, --rmax, --policy, --name, --metadata or --expire-in'
-      )
-    }
+    let hasOptions = Object.keys(requested).length > 0 || PLACEMENT.some((flag) => given.has(flag))
+    if (!hasOptions && argv.join() !== '-') throw new ExitError(NOTHING_TO_CHANGE)
+    if (flags['dry-run']) refuseTogether(given, 'dry-run', ['wait'])
     const isMany = areMany(argv)
     if (flags.all && (isMany || argv.length > 0)) throw new ExitError('error : --all cannot be combined with CIDs')
     const [cid] = argv
@@ -79,7 +88,7 @@ remaining pins, and exits with status 2.
       await requireExtended(client, 'change one option of a pin')
       const placement = new Set([...given].filter((flag) => flag !== 'policy' || flags.policy !== ''))
       const changes = await withPlacement(client, requested, flags, placement)
-      if (!flags.all && !isMany && cid !== undefined) {
+      if (!flags.all && !isMany && !flags['dry-run'] && cid !== undefined) {
         const pin = await client.pinSet(readCid(cid, 'parsing cid'), changes)
         output.print(pinPrinter(await namesFor(client, output)), pin)
         output.end()
@@ -87,16 +96,25 @@ remaining pins, and exits with status 2.
         if (flags.wait) await this.#wait(client, pin, flags['wait-timeout'])
         return 0
       }
-      const { linesOf } = await import('../../pin/lines.ts')
+      const { givenRows } = await import('../../list/given-rows.ts')
       const { changeMany } = await import('../../pin/many.ts')
-      const lines = flags.all ? allPins(client) : linesOf(argv, this.context)
-      return changeMany(client, output, this.context, {
-        lines,
-        changeOf: (each) => ({ ...changes, op: 'set', cid: each }),
+      const isPlaced = hasFactors(changes) || given.has('policy')
+      const changeOf = (each: CID, row: ListedPin): BatchChange => {
+        const changed = changesOfRow(row.options, changes)
+        const isEmpty = Object.keys(changed).length === 0
+        hasOptions ||= !isEmpty
+        return { ...changed, op: 'set', cid: each, skipsEqual: isEmpty || (!isPlaced && statesPlacement(row.options)) }
+      }
+      const status = await changeMany(client, output, this.context, {
+        rows: flags.all ? allPins(client) : givenRows(argv, this.context, false),
+        changeOf,
+        isPreview: flags['dry-run'],
         onResult: ({ pin }) => printWarning(this.context.stderr, pin),
         factorHint: this.factorHint,
-        badLineStatus: 2
+        badRowStatus: 2
       })
+      if (hasOptions || status !== 0) return status
+      throw new ExitError(NOTHING_TO_CHANGE, 1, { hints: ['The list has no names or other options either.'] })
     })
   }
 
@@ -125,14 +143,14 @@ function readChanges(values: Values, given: ReadonlySet<string>): PinChanges {
 }
 
 /** Lists all pins in pages, so that the pins of a page are changed before the next one is read. */
-async function* allPins(client: ClusterClient): AsyncGenerator<Line, void, void> {
+async function* allPins(client: ClusterClient): AsyncGenerator<Row, void, void> {
   let cursor: string | undefined
   do {
     const page = await client.allocationPage(['pin', 'meta-pin'], {
       limit: 1000,
       ...(cursor !== undefined && { cursor })
     })
-    for (const { cid } of page.items) yield { text: cidToText(cid) }
+    for (const { cid } of page.items) yield { target: cid, options: {} }
     cursor = page.next
   } while (cursor !== undefined)
 }

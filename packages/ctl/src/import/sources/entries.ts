@@ -1,34 +1,32 @@
-import { FRAMED_STREAM_TYPE, isDefined, LIMITS, tryParseCid } from '@ipfs-cluster/api'
+import { FRAMED_STREAM_TYPE, isDefined, LIMITS } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import type { TransportResponse } from '@ipfs-cluster/client'
+import { listedCid } from '../../list/row.ts'
 import type { SourcePin } from './interface.ts'
 
 /** Longest entry of a listing, in characters. */
 export const MAX_ENTRY: number = LIMITS.listedPin
 
-/** Maximum length of a CID. Longer texts are not parsed, because decoding base58 takes quadratic time. */
-export const MAX_CID = 512
-
-/** Maximum number of characters of an invalid CID that an error quotes. */
-const MAX_QUOTED = 80
-
 /** Builds a pin from unverified values. */
 export function entryOf(text: unknown, name: unknown, fields: Partial<SourcePin> = {}): SourcePin | Error {
-  if (typeof text !== 'string') return new Error('an entry has no CID')
-  const cid = text.length > MAX_CID ? undefined : tryParseCid(text)
-  if (cid === undefined)
-    return new Error(`invalid CID ${JSON.stringify(text.slice(0, MAX_QUOTED))}${text.length > MAX_QUOTED ? '...' : ''}`)
-  return { cid, name: typeof name === 'string' ? name : '', mode: 'recursive', metadata: {}, origins: [], ...fields }
+  try {
+    const cid = listedCid(text)
+    return { cid, name: typeof name === 'string' ? name : '', mode: 'recursive', metadata: {}, origins: [], ...fields }
+  } catch (error) {
+    return error as Error
+  }
 }
 
 /**
  * Converts an entry of a pinset. Sharded content becomes one recursive pin of its root, so its child pins yield
  * nothing.
  */
-export function* entriesOfPin({ cid, type, name, mode, metadata, origins }: Pin): Generator<SourcePin | Error> {
+export function* entriesOfPin(pin: Pin): Generator<SourcePin | Error> {
+  const { cid, type, name, mode, metadata, origins } = pin
   if (type === 'shard-pin' || type === 'clusterdag-pin') return
-  if (isDefined(cid)) yield { cid, name, mode: type === 'meta-pin' ? 'recursive' : mode, metadata, origins }
+  if (isDefined(cid))
+    yield { cid, name, mode: type === 'meta-pin' ? 'recursive' : mode, metadata, origins, original: pin }
   else yield new Error('an entry has no CID')
 }
 

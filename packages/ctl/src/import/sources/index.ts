@@ -4,6 +4,7 @@ import { escapeControls } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
+import type { ListOptions } from '../../list/row.ts'
 import { openInput } from '../../pin/lines.ts'
 import { Remote } from '../remote.ts'
 import type { RemoteInit } from '../remote.ts'
@@ -18,9 +19,9 @@ import { listService } from './pinning-service.ts'
  *
  * @throws ExitError if the value is invalid, or a Kubo does not respond
  */
-export async function openSource(from: string, io: Io, init: RemoteInit): Promise<Source> {
+export async function openSource(from: string, io: Io, init: RemoteInit & ListOptions): Promise<Source> {
   const [, kind, url = ''] = /^(kubo|cluster|pinning-service)=(.*)$/s.exec(from) ?? []
-  if (kind === undefined) return openFile(from, io)
+  if (kind === undefined) return openFile(from, io, init)
   const remote = await Remote.open(url, kind === 'kubo' ? '/api/v0' : '/pins', init)
   const sourceOf = (listing: Listing, id = ''): Source => ({
     label: labelOf(`${kind}:${remote.url.host}`, remote.basePath + id),
@@ -36,12 +37,12 @@ export async function openSource(from: string, io: Io, init: RemoteInit): Promis
   return sourceOf(listKubo(remote, origins), id)
 }
 
-function openFile(path: string, io: Io): Source {
+function openFile(path: string, io: Io, { onIgnored }: ListOptions): Source {
   if (path === '' || path.includes('://'))
     throw new ExitError('error : set --from to kubo=URL, cluster=URL, pinning-service=URL or the path of a file')
   return {
     label: path === '-' ? 'stdin' : labelOf('file', resolve(path)),
-    listing: listFile(openInput(path, io)),
+    listing: listFile(openInput(path, io), onIgnored),
     describe: messageOf
   }
 }

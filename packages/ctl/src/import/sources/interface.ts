@@ -1,7 +1,10 @@
 import type { Pin } from '@ipfs-cluster/api'
 
 /** The fields of a pin that an import copies. */
-export type SourcePin = Pick<Pin, 'cid' | 'name' | 'mode' | 'metadata' | 'origins'>
+export interface SourcePin extends Pick<Pin, 'cid' | 'name' | 'mode' | 'metadata' | 'origins'> {
+  /** How a cluster stores the pin. Absent for sources without such options. */
+  readonly original?: Pick<Pin, 'type' | 'expireAt' | 'replicationFactorMin' | 'replicationFactorMax'>
+}
 
 /** The pins of a source. An error, whether yielded or thrown, means that the listing is incomplete. */
 export type Listing = AsyncIterable<SourcePin | Error>

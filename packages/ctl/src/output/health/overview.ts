@@ -1,8 +1,16 @@
-import { countPeers, Overview, pinsOfPeer, schedulingLabelOf, storageLimitOf } from '@ipfs-cluster/api'
+import {
+  countIdleFollowers,
+  countPeers,
+  forecastTexts,
+  Overview,
+  pinsOfPeer,
+  schedulingLabelOf,
+  storageLimitOf
+} from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import type { Block, Cell, Columns, Printer } from '../printer.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
-import { countOf, humanSize } from '../text/humanize.ts'
+import { countOf, humanSize, sizeOf } from '../text/humanize.ts'
 import type { Tone } from '../text/paint.ts'
 import { sizeSummary } from '../text/size-total.ts'
 
@@ -40,6 +48,7 @@ function overviewView(overview: Overview, now: number): Block[] {
     ...pinsSummary(pins),
     ...erasureSummary(erasure),
     ...sizeSummary('Pinned (before deduplication)', overview.size),
+    ...forecastTexts(overview, sizeOf).map(([label, text]) => `${label}: ${text}`),
     ...volunteersSummary(overview),
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
     ...(overview.isTrashOff === true ? ['Trash is off (cluster.trash_retention): removals cannot be undone'] : []),
@@ -65,7 +74,13 @@ function peerTables(overview: Overview, now: number): Block[] {
   return [{ columns: GROUP_COLUMNS, rows: totals }, '', { columns: { GROUP: 'text', ...COLUMNS }, rows }]
 }
 
-function volunteersSummary({ volunteers }: Overview): string[] {
+function volunteersSummary(overview: Overview): string[] {
+  const { volunteers } = overview
+  const idle = countIdleFollowers(overview)
+  if (idle > 0)
+    return [
+      `Nothing to store for ${countOf(idle, 'follower')}: they take only pins for every peer. To offer one, run "pin set --replication -1 CID"`
+    ]
   if (volunteers === undefined) return []
   const { count, coverage, replicas } = volunteers
   return [

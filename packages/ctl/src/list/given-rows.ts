@@ -1,0 +1,22 @@
+import { escapeControls } from '@ipfs-cluster/api'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { messageOf } from '@ipfs-cluster/runtime'
+import { openInput } from '../pin/lines.ts'
+import { readList } from './read-list.ts'
+import { ignoredWarning } from './row.ts'
+import type { Row } from './row.ts'
+import { readTarget } from './target.ts'
+
+/** The pins in the arguments of a command, or in the list on standard input for `-`. */
+export function givenRows(argv: readonly string[], io: Io, hasPaths: boolean): AsyncIterable<Row> | readonly Row[] {
+  const onIgnored = (columns: readonly string[]): void =>
+    void io.stderr.write(`warning: ${escapeControls(ignoredWarning(columns))}\n`)
+  if (argv.length === 1 && argv[0] === '-') return readList(openInput('-', io), { hasPaths, onIgnored })
+  return argv.map((text) => {
+    try {
+      return { target: readTarget(text, { hasPaths }), options: {} }
+    } catch (error) {
+      return { error: messageOf(error) }
+    }
+  })
+}
