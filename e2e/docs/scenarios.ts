@@ -23,7 +23,7 @@ export const SCENARIOS = {
   placement: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'import-pins', 'placement-policies', 'embedding')],
 
   // A guide that leaves a machine broken comes last.
-  operations: [DEPLOYMENT_GUIDE, ...howTo('peers', 'capacity', 'monitoring', 'troubleshoot')],
+  operations: [DEPLOYMENT_GUIDE, ...howTo('archive', 'peers', 'capacity', 'monitoring', 'troubleshoot')],
   backups: [DEPLOYMENT_GUIDE, ...howTo('backup')],
   security: [DEPLOYMENT_GUIDE, ...howTo('secure', 'networks')],
   raft: howTo('raft'),
