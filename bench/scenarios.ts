@@ -31,6 +31,7 @@ import { status } from './scenarios/status.ts'
 import { content } from './scenarios/content.ts'
 import { photos, snapshot } from './scenarios/snapshot.ts'
 import { replacement } from './scenarios/replacement.ts'
+import { totals } from './scenarios/totals.ts'
 import { wan } from './scenarios/wan.ts'
 import { widthAliases } from './width/aliases.ts'
 import { widthContent } from './width/content.ts'
@@ -57,6 +58,7 @@ export const SCENARIOS: readonly Scenario[] = [
   raft,
   status,
   state,
+  totals,
   backup,
   largePinset,
   recovery,
