@@ -3,11 +3,15 @@ import type { PinTotal, PinTotals } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { PinView } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { pMapIterable } from 'p-map'
 
 /** What the pins are grouped by: their owners, or the value of a metadata key. */
 export type Grouping = 'owner' | { readonly key: string }
 
 type Source = Pick<Cluster, 'sizes' | 'owners' | 'filterOwned' | 'requests'>
+
+/** The datastore reads the sizes of the next batches while one is summed. */
+const BATCHES_AT_ONCE = 4
 
 const REQUESTED = `"${controlKey('isRequested')}":"true"`
 
@@ -31,15 +35,19 @@ export async function totalPins(
 ): Promise<PinTotals> {
   const total = emptyTotal()
   const groups = new Map<string, PinTotal>()
-  for await (const batch of batches) {
+  const read = async (batch: readonly PinView[]) => {
     const pins = batch.filter(({ isDamaged }) => !isDamaged)
-    total.pins += batch.length - pins.length
-    total.unknown += batch.length - pins.length
     const [sizes, overheads, values] = await Promise.all([
       source.sizes.bytesOf(pins, options),
       source.sizes.overheadsOf(pins, options),
       by === 'owner' ? ownersOf(source, pins) : pins.map((pin) => (by === undefined ? [] : [valueOf(pin, by.key)]))
     ])
+    return { sizes, overheads, values, damaged: batch.length - pins.length }
+  }
+  const reads = pMapIterable(batches, read, { concurrency: BATCHES_AT_ONCE })
+  for await (const { sizes, overheads, values, damaged } of reads) {
+    total.pins += damaged
+    total.unknown += damaged
     for (const [i, names] of values.entries()) {
       add(total, sizes[i], overheads[i])
       for (const name of names) add(groups.getOrInsertComputed(name, emptyTotal), sizes[i], overheads[i])
