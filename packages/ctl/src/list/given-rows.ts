@@ -1,7 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { openInput } from '../pin/lines.ts'
+import { openInput } from './lines.ts'
 import { readList } from './read-list.ts'
 import { ignoredWarning } from './row.ts'
 import type { Row } from './row.ts'

@@ -1,7 +1,7 @@
 /** Reads the JSON objects of lists: the pins of a cluster, and the listings of Kubo. */
 import { clientMetadata, isDefined, parseJSON, Pin, pinChangesFromJSON, PinOptions } from '@ipfs-cluster/api'
 import type { JsonObject, PinChanges } from '@ipfs-cluster/api'
-import type { Line } from '../pin/lines.ts'
+import type { Line } from './lines.ts'
 import { listedCid, withType } from './row.ts'
 import type { ListedPin, ListOptions } from './row.ts'
 import { readTarget } from './target.ts'

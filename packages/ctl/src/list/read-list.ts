@@ -1,6 +1,6 @@
 /** The one reader for lists of pins (docs/reference/pin-lists.md). Import this module dynamically. */
 import { LIMITS } from '@ipfs-cluster/api'
-import { readLines } from '../pin/lines.ts'
+import { readLines } from './lines.ts'
 import { joinObjects, readJsonRow } from './json-row.ts'
 import { rowsAt } from './row.ts'
 import type { ListOptions, Row } from './row.ts'

@@ -89,7 +89,7 @@ export async function openOutput(io: Io, encoding: Encoding): Promise<Output> {
   const sink = io.stdout
   if (encoding === 'json') return new Output(sink, jsonForm, encoding)
   if (encoding === 'text') return new Output(sink, textForm(paintFor(io)), encoding)
-  if (encoding === 'csv') return new Output(sink, (await import('../list/csv-form.ts')).csvForm(), encoding)
+  if (encoding === 'csv') return new Output(sink, (await import('./csv/form.ts')).csvForm(), encoding)
   const { TableForm } = await import('./table/form.ts')
   const isWide = encoding === 'wide'
   const width = isWide || sink.isTTY !== true ? Infinity : sink.columns || DEFAULT_WIDTH

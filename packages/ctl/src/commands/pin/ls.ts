@@ -98,7 +98,7 @@ values:
   }
 
   async #printTotals(client: ClusterClient, output: Output, values: Values): Promise<void> {
-    const { printTotals, readGrouping } = await import('../../pin/totals.ts')
+    const { printTotals, readGrouping } = await import('../../pin/report.ts')
     await requireExtended(client, 'sum the sizes of pins')
     const by = readGrouping(values.by)
     const totals = await client.allocationTotals({ ...(await readSelection(client, values)), by })

@@ -10,7 +10,7 @@ import { CtlCommand } from '../../command.ts'
 import { EXIT } from '../../exit-status.ts'
 import { policyChangePrinter } from '../../output/policy.ts'
 import { namesFor } from '../../peer-names.ts'
-import { openInput } from '../../pin/lines.ts'
+import { openInput } from '../../list/lines.ts'
 
 const REPLICA_FLAGS = Object.keys(replicationFlags)
 

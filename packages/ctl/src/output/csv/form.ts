@@ -1,7 +1,7 @@
 import { stringify } from 'csv-stringify/sync'
-import { writeCell } from './csv-cell.ts'
-import type { Form } from '../output/form.ts'
-import type { Printer } from '../output/printer.ts'
+import { writeCell } from './cell.ts'
+import type { Form } from '../form.ts'
+import type { Printer } from '../printer.ts'
 
 /** Without it, Excel reads the file in a legacy encoding. */
 const BYTE_ORDER_MARK = '\uFEFF'

@@ -2,7 +2,7 @@
  * Keeps text intact in a spreadsheet, which would run `=x`, and convert `007`, `1e5` or `2024-01-02`. Quotes prevent
  * neither, so such a cell gets a leading apostrophe (https://owasp.org/www-community/attacks/CSV_Injection). Pure.
  */
-import { inlineJson } from '../output/form.ts'
+import { inlineJson } from '../form.ts'
 
 /** Formulas, also in full-width characters, error values such as `#N/A`, booleans, and the apostrophe itself. */
 const SPECIAL = /^(?:[=+\-@#'＝＋－＠]|(?:true|false)$)/i
