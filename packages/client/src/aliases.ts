@@ -33,6 +33,11 @@ export interface AliasChangeOptions extends AbortOptions {
 
 /** Options of {@link AliasClient.put}. */
 export interface PutPathOptions extends AbortOptions, Pick<AliasEdit, 'ifCid'> {
+  /**
+   * Adds the entries of the uploaded directory to the directory at the path, and keeps its other entries. An empty path
+   * is then the root. @default false
+   */
+  readonly merge?: boolean
   /** Called after each chunk that was sent. */
   readonly onProgress?: (progress: UploadProgress) => void
 }
@@ -84,7 +89,7 @@ export class AliasClient {
     name: string,
     path: string,
     entries: AsyncIterable<AddEntry> | Iterable<AddEntry>,
-    { ifCid, onProgress, ...options }: PutPathOptions = {}
+    { ifCid, merge = false, onProgress, ...options }: PutPathOptions = {}
   ): Promise<Alias> {
     const { createBoundary, encodeEntries, encodeWithBlobs, Upload } = await import('./add/index.ts')
     const boundary = createBoundary()
@@ -93,7 +98,7 @@ export class AliasClient {
       bytes: encodeEntries(new Upload(onProgress).counted(entries), boundary),
       parts: encodeWithBlobs(entries, boundary)
     }
-    const query = `?path=${encodeURIComponent(path)}${ifCid === undefined ? '' : `&if-cid=${cidToText(ifCid)}`}`
+    const query = `?path=${encodeURIComponent(path)}${ifCid === undefined ? '' : `&if-cid=${cidToText(ifCid)}`}${merge ? '&merge=true' : ''}`
     return this.#requester.document('PUT', `${pathOf(name)}/files${query}`, Alias, { ...options, body })
   }
 

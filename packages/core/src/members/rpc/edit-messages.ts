@@ -8,10 +8,10 @@ export interface ForwardedEdit {
   /** The full name of the alias. */
   readonly alias: string
   /** `replace` for a tree that the client has edited. */
-  readonly action: 'put' | 'move' | 'remove' | 'replace'
-  /** The path to edit. Empty for `replace`. */
+  readonly action: 'put' | 'move' | 'remove' | 'replace' | 'merge'
+  /** The path to edit. Empty for `replace`, and for a merge into the root. */
   readonly path: string
-  /** The settings of the new version. `target` is the CID to put or to replace the tree with, or the path to move. */
+  /** The settings of the new version. `target` is the CID to put, to merge or to replace the tree with, or the path to move. */
   readonly version: NewAliasVersion
   /** The peers that store the new content. */
   readonly allocations: PeerId[]
@@ -61,7 +61,7 @@ const errorCode: msgpack.MsgpackCodec<ErrorCode> = {
 
 export const forwardedEditMsgpack: msgpack.MsgpackCodec<ForwardedEdit> = struct<ForwardedEdit>({
   alias: field('n', text),
-  action: field('a', oneOf(['put', 'move', 'remove', 'replace'])),
+  action: field('a', oneOf(['put', 'move', 'remove', 'replace', 'merge'])),
   path: optional('p', text),
   version: field('v', versionJson),
   allocations: optional('h', list(peerId)),

@@ -282,8 +282,13 @@ function deploymentOf({ version, author }: Pick<ForwardedEdit, 'version' | 'auth
   }
 }
 
+/** @throws ClusterError the errors of `splitEditPath` */
+export function namesOfEdit({ action, path }: Pick<ForwardedEdit, 'action' | 'path'>): string[] {
+  return action === 'merge' && path === '' ? [] : splitEditPath(path)
+}
+
 function treeEditOf({ action, path: text, version: { target } }: ForwardedEdit): TreeEdit {
-  const path = splitEditPath(text)
-  if (action === 'put') return { action, path, cid: parseCid(target) }
+  const path = namesOfEdit({ action, path: text })
+  if (action === 'put' || action === 'merge') return { action, path, cid: parseCid(target) }
   return action === 'move' ? { action, path, source: splitEditPath(target) } : { action: 'remove', path }
 }

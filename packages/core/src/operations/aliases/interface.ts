@@ -22,6 +22,8 @@ export interface AliasChangeOptions extends AbortOptions {
 export interface PutPathOptions extends AbortOptions, Pick<AliasEdit, 'ifCid'> {
   /** The account that is charged for the memory of the upload. @default no limit */
   memory?: Account | undefined
+  /** Adds the entries of the uploaded directory to the directory at the path, which can be empty. @default false */
+  merge?: boolean | undefined
 }
 
 /**
@@ -76,7 +78,7 @@ export interface ClusterAliases {
    * @throws ClusterError `ERR_NO_FILE` if the path to move or remove does not exist, `ERR_CONTENT_UNAVAILABLE` if the
    *   version to edit cannot be read, and the errors of {@link put}
    */
-  edit(name: string, edit: AliasEdit, options?: Omit<PutPathOptions, 'ifCid'>): Promise<Alias>
+  edit(name: string, edit: AliasEdit, options?: Omit<PutPathOptions, 'ifCid' | 'merge'>): Promise<Alias>
   /**
    * Adds a version with the content of an earlier one. The alias stops following a name.
    *

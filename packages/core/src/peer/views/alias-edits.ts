@@ -5,7 +5,7 @@ import type { Gate } from '../../access/admission/gate.ts'
 import { CLUSTER_OWNER } from '../../consensus/records/index.ts'
 import type { AddEntry } from '../../content/import/interface.ts'
 import type { ForwardedEdit } from '../../members/rpc/edit-messages.ts'
-import { blocksOf, carOf } from '../../operations/aliases/edits.ts'
+import { blocksOf, carOf, namesOfEdit } from '../../operations/aliases/edits.ts'
 import type { EditResult } from '../../operations/aliases/edits.ts'
 import { fullName } from '../../operations/aliases/index.ts'
 import type { AliasName, ClusterAliases, PutPathOptions } from '../../operations/aliases/index.ts'
@@ -37,7 +37,9 @@ export function aliasEdits(useCases: UseCases, access: EditAccess): Pick<Cluster
   ): Promise<Alias> {
     const alias = writable(name)
     return gate.call({ kind: 'edit-alias', alias: fullName(alias) }, { signal }, async () => {
-      const description = `${action} ${splitEditPath(path).join('/')}`.slice(0, MAX_DESCRIPTION).toWellFormed()
+      const description = `${action} ${namesOfEdit({ action, path }).join('/') || '/'}`
+        .slice(0, MAX_DESCRIPTION)
+        .toWellFormed()
       const version = { ...NewAliasVersion.zero(), ifCid, name: description }
       const edit = { alias: fullName(alias), action, path, version, allocations: [], author: gate.caller.user ?? '' }
       const { params } = await edits.plan(edit, { signal })
@@ -95,10 +97,15 @@ export function aliasEdits(useCases: UseCases, access: EditAccess): Pick<Cluster
 
   return {
     put: async (name, path, entries, options = {}) =>
-      run(name, { action: 'put', path, ifCid: options.ifCid }, options, async (edit, params) => {
-        await gate.admit({ kind: 'add', params }, options)
-        return upload(edit, entries, params, options)
-      }),
+      run(
+        name,
+        { action: options.merge === true ? 'merge' : 'put', path, ifCid: options.ifCid },
+        options,
+        async (edit, params) => {
+          await gate.admit({ kind: 'add', params }, options)
+          return upload(edit, entries, params, options)
+        }
+      ),
     async edit(name, { action, path, source, ifCid }, options = {}) {
       const { signal } = options
       if ((source === undefined) !== (action === 'remove'))

@@ -46,7 +46,13 @@ const query = { dryRun: flag('dry-run', 'Change nothing, and return the alias as
  */
 const editPath: QueryGroup<string> = {
   parameters: [
-    { name: 'path', type: 'string', isRequired: true, doc: 'Path in the alias. Missing parents are created' }
+    {
+      name: 'path',
+      type: 'string',
+      isRequired: true,
+      doc: 'Path in the alias. Missing parents are created',
+      empty: 'The root with `merge=true`, and refused otherwise'
+    }
   ],
   read: (given) => getStoredText(given, 'path')
 }
@@ -148,7 +154,13 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     isBulk: true,
     summary: 'Uploads a file or directory to a path of a plain alias, as a new version. Creates the alias if necessary',
     params,
-    query: editQuery,
+    query: {
+      ...editQuery,
+      merge: flag(
+        'merge',
+        'Add the entries of the uploaded directory to the directory at `path`, and keep its other entries. An empty `path` is then the root'
+      )
+    },
     body: {
       contentType: 'multipart/form-data',
       doc: 'One file or directory, as for `POST /add`. With any other content type, the body is the content of a file',
@@ -156,17 +168,19 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     },
     responses,
     errors: editErrors,
-    async handle({ aliases }, { name, path, ifCid }, request) {
+    async handle({ aliases }, { name, path, ifCid, merge }, request) {
       const unknown = new URLSearchParams(request.url.replace(/^[^?]*/, ''))
         .keys()
-        .find((key) => key !== 'path' && key !== 'if-cid')
+        .find((key) => !['path', 'if-cid', 'merge'].includes(key))
       if (unknown !== undefined)
         throw new ClusterError(
           'ERR_BAD_REQUEST',
           `unknown parameter ${quote(unknown)}. An edit has the options of its alias`
         )
       const { signal, memory } = request
-      return document(Alias.toText(await aliases.put(name, path, await entriesOf(request), { ifCid, signal, memory })))
+      return document(
+        Alias.toText(await aliases.put(name, path, await entriesOf(request), { ifCid, merge, signal, memory }))
+      )
     }
   }),
   clusterRoute({

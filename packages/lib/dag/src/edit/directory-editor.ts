@@ -21,6 +21,9 @@ import type { BuiltNode, DagNode, NamedNode } from '../unixfs/nodes.ts'
 /** Entries of a HAMT between two checks whether they still need one. */
 const CHECK_INTERVAL = 512
 
+/** The most entries of a directory that a merge holds in memory. */
+const MAX_MERGED_ENTRIES = 200_000
+
 type Directory = UnixfsNode & { type: 'directory' }
 
 /** A change of one entry. Without a child, the entry is removed. */
@@ -47,7 +50,7 @@ export interface DirectoryEditorInit extends AbortOptions {
   readonly profile: ImportProfile
 }
 
-/** Changes one entry of a directory, which can convert the directory to a HAMT or back to a single block. */
+/** Changes the entries of a directory, which can convert the directory to a HAMT or back to a single block. */
 export class DirectoryEditor {
   readonly #init: DirectoryEditorInit
   readonly #nodes: NodeBuilder
@@ -62,9 +65,8 @@ export class DirectoryEditor {
    * @throws KuboError if the directory is malformed
    */
   async change(cid: CID | undefined, change: Change): Promise<EditedDirectory> {
-    const { blocks, profile, signal } = this.#init
-    if (cid === undefined) return this.#build(withChange([], change), encodeMetadata(profile.metadata, 'directory'))
-    const metadata = metadataFields(pbData(cid, await blocks.get(cid, { signal })) ?? new Uint8Array())
+    const metadata = await this.#metadataOf(cid)
+    if (cid === undefined) return this.#build(withChange([], change), metadata)
     const directory = await this.#read(cid)
     const { fanout } = directory
     if (fanout === undefined) return this.#build(withChange(await this.#linksOf(directory), change), metadata)
@@ -74,6 +76,45 @@ export class DirectoryEditor {
     if (entries !== undefined) return this.#build(entries, metadata)
     const root = this.#nodes.withMetadata(shardNode(this.#nodes, links, fanout), metadata)
     return { ...this.#put(root), isEmpty: links.length === 0 }
+  }
+
+  /**
+   * Adds the entries of another directory. Unlike {@link change}, this rewrites all blocks of a HAMT.
+   *
+   * @param cid - undefined for a new directory
+   * @param combine - returns the entry for a name that both directories have
+   * @throws KuboError if a directory is malformed or too large
+   */
+  async merge(
+    cid: CID | undefined,
+    added: CID,
+    combine: (old: CID, entry: NamedNode) => Promise<DagNode>
+  ): Promise<EditedDirectory> {
+    const entries = cid === undefined ? new Map<string, NamedNode>() : await this.#entriesOf(cid)
+    for (const [name, entry] of await this.#entriesOf(added)) {
+      const old = entries.get(name)
+      entries.set(name, old === undefined ? entry : { ...withoutData(await combine(old.cid, entry)), name })
+    }
+    return this.#build([...entries.values()], await this.#metadataOf(cid))
+  }
+
+  async #entriesOf(cid: CID): Promise<Map<string, NamedNode>> {
+    const { blocks, signal } = this.#init
+    const entries = new Map<string, NamedNode>()
+    let count = 0
+    for await (const link of listDirectory(blocks, await this.#read(cid), { signal })) {
+      if (++count > MAX_MERGED_ENTRIES)
+        throw new KuboError(`a directory has more than ${MAX_MERGED_ENTRIES} entries. Upload one file at a time`)
+      const entry = namedNode(link)
+      entries.set(entry.name, entry)
+    }
+    return entries
+  }
+
+  async #metadataOf(cid: CID | undefined): Promise<readonly number[]> {
+    const { blocks, profile, signal } = this.#init
+    if (cid === undefined) return encodeMetadata(profile.metadata, 'directory')
+    return metadataFields(pbData(cid, await blocks.get(cid, { signal })) ?? new Uint8Array())
   }
 
   async #build(links: NamedNode[], metadata: readonly number[]): Promise<EditedDirectory> {

@@ -19,10 +19,12 @@ import { DirectoryEditor } from './directory-editor.ts'
  */
 const MAX_NEW_BYTES = 32 * 1024 * 1024
 
-/** A change of one path. Paths are lists of names, and are not empty. */
+/** A change of one path. Paths are lists of names. Only a merge accepts an empty one, for the root. */
 export type TreeEdit =
   /** Replaces a directory only with a directory, and a file or link only with a file or link. */
   | { readonly action: 'put'; readonly path: readonly string[]; readonly cid: CID }
+  /** Adds the entries of the directory `cid`. They replace files like `put`, and directories are merged in turn. */
+  | { readonly action: 'merge'; readonly path: readonly string[]; readonly cid: CID }
   /** Fails if the target path exists. */
   | { readonly action: 'move'; readonly path: readonly string[]; readonly source: readonly string[] }
   | { readonly action: 'remove'; readonly path: readonly string[] }
@@ -77,6 +79,7 @@ class Tree {
 
   async apply(root: CID | undefined, edit: TreeEdit): Promise<CID> {
     if (edit.action === 'put') return this.#put(root, edit.path, edit.cid)
+    if (edit.action === 'merge') return this.#merge(root, edit.path, edit.cid)
     const source = edit.action === 'move' ? edit.source : edit.path
     const cid = (await this.#find(root, source))[source.length]
     if (cid === undefined)
@@ -102,10 +105,33 @@ class Tree {
     const found = await this.#find(root, path)
     const { type, link } = await this.#linkTo(cid)
     const old = found[path.length]
-    const oldType = old === undefined ? type : await this.#typeOf(old)
+    if (old !== undefined) await this.#checkReplaceable(old, type, path)
+    return this.#set(found, path, link)
+  }
+
+  async #merge(root: CID | undefined, path: readonly string[], cid: CID): Promise<CID> {
+    if ((await this.#typeOf(cid)) !== 'directory') throw invalid('only a directory can be merged. Send a directory')
+    const found = await this.#find(root, path)
+    const old = found[path.length]
+    const type = old === undefined ? 'directory' : await this.#typeOf(old)
+    if (type !== 'directory') throw notDirectory(path, type)
+    const merged = await this.#mergeDirectories(old, cid, path)
+    return path.length === 0 ? merged.cid : this.#set(found, path, merged)
+  }
+
+  #mergeDirectories(cid: CID | undefined, added: CID, path: readonly string[]): Promise<DagNode> {
+    return this.#editor.merge(cid, added, async (old, entry) => {
+      const type = await this.#typeOf(entry.cid)
+      const below = [...path, entry.name]
+      await this.#checkReplaceable(old, type, below)
+      return type === 'directory' ? this.#mergeDirectories(old, entry.cid, below) : entry
+    })
+  }
+
+  async #checkReplaceable(old: CID, type: UnixfsNode['type'], path: readonly string[]): Promise<void> {
+    const oldType = await this.#typeOf(old)
     if ((oldType === 'directory') !== (type === 'directory'))
       throw invalid(`cannot replace the ${oldType} ${textOf(path)} with a ${type}. Use another path, or remove it`)
-    return this.#set(found, path, link)
   }
 
   async #copy(root: CID | undefined, { path, source }: TreeEdit & { action: 'move' }, cid: CID): Promise<CID> {

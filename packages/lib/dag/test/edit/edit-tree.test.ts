@@ -188,3 +188,38 @@ it('explains a missing path, a root that is a file, and a CID that is not UnixFS
   await expect(store.edit(single, { action: 'remove', path: ['a'] })).rejects.toThrow('a single file')
   await expect(store.edit(root, { action: 'put', path: ['b'], cid: cbor.cid })).rejects.toThrow('not a UnixFS')
 })
+
+it('merges a directory like a put of each of its files', async () => {
+  const tree = fc.uniqueArray(fc.tuple(fc.array(fc.constantFrom('a', 'b'), { maxLength: 2 }), fc.nat(9)), {
+    minLength: 1,
+    selector: String
+  })
+  const modelOf = (files: [string[], number][], text: string): Model =>
+    new Map([['', DIRECTORY], ...files.map(([names, n]) => [[...names, n].join('/'), file(text)] as const).sort()])
+  await fc.assert(
+    fc.asyncProperty(fc.option(tree), tree, fc.constantFrom([], ['a'], ['c', 'd']), async (old, added, at) => {
+      const store = new Store()
+      const root = old === null ? undefined : await store.add(modelOf(old, 'old'))
+      const cid = await store.add(modelOf(added, 'new'))
+      const content = await store.add(new Map([['', file('new')]]))
+      let expected = root
+      for (const [names, n] of added)
+        expected = await store.edit(expected, { action: 'put', path: [...at, ...names, String(n)], cid: content })
+      expect(await store.edit(root, { action: 'merge', path: at, cid })).toEqual(expected)
+    }),
+    { numRuns: 50, seed: 1 }
+  )
+})
+
+it('merges into a sharded directory, and refuses to merge a file or to replace a directory with one', async () => {
+  const store = new Store()
+  const flat = (from: number, to: number): Model =>
+    new Map(Array.from({ length: to - from }, (_, n) => [String(from + n).padStart(200, '0'), file('x')]))
+  const merge = async (root: Model, added: Model): Promise<CID> =>
+    store.edit(await store.add(root), { action: 'merge', path: [], cid: await store.add(added) })
+  expect(await merge(flat(0, 1500), flat(1400, 1600))).toEqual(await store.add(flat(0, 1600)))
+  await expect(merge(flat(0, 1), new Map([['', file('x')]]))).rejects.toThrow('only a directory can be merged')
+  await expect(merge(new Map([['a/b', file('x')]]), new Map([['a', file('x')]]))).rejects.toThrow(
+    'cannot replace the directory "a" with a file'
+  )
+})
