@@ -130,6 +130,16 @@ export class AccessClient {
     return (await this.#requester.document('POST', '/token/ticket', Ticket, options)).ticket
   }
 
+  /** Exchanges the credentials for a token that lasts up to 12 hours, and that {@link endSession} revokes. */
+  async startSession(options: AbortOptions = {}): Promise<string> {
+    return (await this.#requester.document('POST', '/token/session', Token, options)).token
+  }
+
+  /** Revokes the token with which this client authenticates. */
+  async endSession(options: AbortOptions = {}): Promise<void> {
+    await this.#requester.document('DELETE', '/token/session', nothing, options)
+  }
+
   /** Exchanges the result of {@link issueTicket} for a token. Needs no credentials. */
   async redeemTicket(ticket: string, options: AbortOptions = {}): Promise<string> {
     return (await this.#requester.document('POST', '/token/redeem', Token, { ...options, content: { ticket } })).token

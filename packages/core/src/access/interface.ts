@@ -70,6 +70,14 @@ export interface ClusterAccess {
    */
   createSession(lifetime?: number): Promise<CreatedToken>
   /**
+   * Revokes the token or the session of the caller.
+   *
+   * @throws ClusterError `ERR_BAD_REQUEST` if the caller has neither
+   */
+  endSession(): Promise<void>
+  /** True if a session was revoked. See `Caller.session`. */
+  hasEnded(session: string): Promise<boolean>
+  /**
    * Creates a token for an identity that the caller has verified. Requires the permission `admin:write`.
    *
    * @throws ClusterError `ERR_FORBIDDEN` if the user is absent, was removed or has another role; `ERR_QUOTA`;

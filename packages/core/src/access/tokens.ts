@@ -58,6 +58,8 @@ export class Tokens {
   readonly #users: Users
   readonly #use: TokenUse | undefined
   readonly #creations = new KeyedQueue<string>()
+  /** Sessions whose revocation could not be recorded, as on a full disk. */
+  readonly #endedSessions = new Set<string>()
   #hasCaughtUp = false
 
   constructor(records: Records, users: Users, use?: TokenUse) {
@@ -215,6 +217,18 @@ export class Tokens {
     if (!(await this.#records.has(REVOKED_TOKENS, id)))
       await this.#records.change([REVOKED_TOKENS.put(id, { at: Time.now() })])
     return this.#describe(stored)
+  }
+
+  /** Revokes the session of a password. If that cannot be recorded, it still ends on this peer until a restart. */
+  async endSession(id: string): Promise<void> {
+    this.#endedSessions.add(id)
+    await this.#records.change([REVOKED_TOKENS.put(id, { at: Time.now() })])
+    this.#endedSessions.delete(id)
+  }
+
+  /** Does not wait for complete records, because administrators need the console to repair them. */
+  async hasEnded(session: string): Promise<boolean> {
+    return this.#endedSessions.has(session) || this.#records.has(REVOKED_TOKENS, session)
   }
 
   /**

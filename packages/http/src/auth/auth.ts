@@ -127,7 +127,7 @@ export class Auth {
    * Ends a request, such as an upload or an event stream, when its token becomes invalid or its user's role changes.
    */
   watch({ request, response }: Exchange, caller: Caller): void {
-    if (caller.token === undefined || response.closed) return
+    if ((caller.token ?? caller.session) === undefined || response.closed) return
     const recheck = async (): Promise<void> => {
       const result = await this.#recheck(request.raw)
       if (response.closed || ('caller' in result && result.caller.role === caller.role)) return
@@ -145,15 +145,24 @@ export class Auth {
    * @param lifetime - milliseconds until the token expires
    * @returns undefined without valid credentials
    */
-  async tokenFor(request: IncomingMessage, lifetime: number = Infinity): Promise<string | undefined> {
+  tokenFor(request: IncomingMessage, lifetime: number = Infinity): Promise<string | undefined> {
+    return this.#issue(request, { lifetime, isSession: false })
+  }
+
+  async #issue(
+    request: IncomingMessage,
+    { lifetime, isSession }: { lifetime: number; isSession: boolean }
+  ): Promise<string | undefined> {
     const result = await this.#authenticate(request)
     if ('refusal' in result) return undefined
     const { user = '', token, expiresAt = Infinity } = result.caller
     if (token !== undefined) return (await this.#init.cluster.as(result.caller).access.createSession(lifetime)).token
     const password = this.#passwords.get(user)
     const expiry = Math.min(expiresAt / 1000, Math.ceil((Date.now() + lifetime) / 1000))
-    const { signToken } = await import('./jwt.ts')
-    return password === undefined ? undefined : signToken(user, password, expiry)
+    const { newSessionId, signToken } = await import('./jwt.ts')
+    // A token that a session creates ends with that session.
+    const session = result.caller.session ?? (isSession ? newSessionId() : undefined)
+    return password === undefined ? undefined : signToken(user, password, expiry, session)
   }
 
   /**
@@ -164,7 +173,20 @@ export class Auth {
   async sessionFor(request: IncomingMessage): Promise<string | undefined> {
     const { isLocalSocket = false, logins } = this.#init
     if (isLocalSocket && userTokenOf(request) === undefined) return logins?.startOwnerSession()
-    return this.tokenFor(request, SESSION_LIFETIME)
+    return this.#issue(request, { lifetime: SESSION_LIFETIME, isSession: true })
+  }
+
+  /**
+   * Revokes the token of a request.
+   *
+   * @throws ClusterError `ERR_BAD_REQUEST` for credentials that cannot be revoked, such as a password
+   */
+  async endSession(request: IncomingMessage): Promise<void> {
+    const { logins, cluster } = this.#init
+    if (logins?.endOwnerSession(readBearer(request.headers.authorization ?? '') ?? '') === true) return
+    const result = await this.#authenticate(request)
+    if ('refusal' in result) throw new ClusterError('ERR_UNAUTHORIZED', result.refusal.message)
+    await cluster.as(result.caller).access.endSession()
   }
 
   /**
@@ -226,7 +248,10 @@ export class Auth {
     const verified = await verifyToken(bearer, (name) => this.#passwords.get(name))
     // An expired token always gets 401, which makes its client log in again.
     if (verified?.isTimely !== true) return { refusal: WRONG_TOKEN, isGuess: verified === undefined }
-    return { caller: { ...anonymous, user: verified.user, expiresAt: 1000 * verified.expiry } }
+    const { user, expiry, session } = verified
+    if (session !== undefined && (await this.#init.cluster.access.hasEnded(session)))
+      return { refusal: WRONG_TOKEN, isGuess: false }
+    return { caller: { ...anonymous, user, expiresAt: 1000 * expiry, ...(session !== undefined && { session }) } }
   }
 
   async #authenticateUser(text: string, anonymous: Caller, refusal: Refusal): Promise<AuthResult> {

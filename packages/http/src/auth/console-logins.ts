@@ -47,6 +47,11 @@ export class ConsoleLogins {
   isOwnerSession(token: string): boolean {
     return this.#ownerSessions.has(token)
   }
+
+  /** @returns false if the token belongs to no such session */
+  endOwnerSession(token: string): boolean {
+    return this.#ownerSessions.delete(token)
+  }
 }
 
 function randomSecret(): string {

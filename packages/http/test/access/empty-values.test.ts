@@ -13,7 +13,7 @@ import { ticketRoutes } from '../../src/server/ticket-routes.ts'
 
 const served = new ServedPeer()
 
-const auth = { tokenFor: async () => undefined, sessionFor: async () => undefined }
+const auth = { tokenFor: async () => undefined, sessionFor: async () => undefined, endSession: async () => {} }
 const ROUTES = [
   ...restRoutes(new EventFeed(new FakeCluster())),
   ...ticketRoutes(auth, new ConsoleLogins()),

@@ -49,7 +49,7 @@ describe('the OpenAPI document', () => {
   it('has every route', () => {
     const routes = restRoutes(new EventFeed(served.cluster)).map(({ name }) => name)
     expect(operations.map(({ operationId }) => operationId).sort()).toEqual(
-      [...routes, 'health', 'token', 'issueTicket', 'redeemTicket'].sort()
+      [...routes, 'health', 'token', 'issueTicket', 'redeemTicket', 'startSession', 'endSession'].sort()
     )
   })
 

@@ -33,6 +33,8 @@ export interface Caller {
   readonly role?: Role
   /** The token that the caller presented. Undefined for an administrator from service.json. */
   readonly token?: TokenInfo
+  /** The ID of the session that an administrator from service.json has started with a password. @default none */
+  readonly session?: string
   /** Expiry of the credentials in Unix milliseconds. @default never */
   readonly expiresAt?: number
   /** Network address of the client. @default unknown */

@@ -92,6 +92,14 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
         auditTarget
       )
     },
+    async endSession() {
+      const { session } = caller
+      if (token !== undefined) await view.revokeToken(token.id)
+      else if (session !== undefined)
+        await call({ kind: 'revoke-token', token: session }, {}, () => tokens.endSession(session))
+      else throw new ClusterError('ERR_BAD_REQUEST', 'these credentials cannot be revoked. Change the password instead')
+    },
+    hasEnded: (session) => tokens.hasEnded(session),
     async logIn(grant) {
       authorize('admin:write', 'exchange-token')
       return identities.logIn(grant, view)

@@ -23,7 +23,7 @@ const INFO = {
 
 /** Generates the OpenAPI document of the given REST routes, and of the routes that are common to all APIs. */
 export function restOpenApi(routes: readonly DescribedRoute[]): JsonObject {
-  const auth = { tokenFor: async () => undefined, sessionFor: async () => undefined }
+  const auth = { tokenFor: async () => undefined, sessionFor: async () => undefined, endSession: async () => {} }
   return openApiDocument(INFO, [...routes, ...ticketRoutes(auth, new ConsoleLogins()), tokenRoute(auth), healthRoute])
 }
 
