@@ -7,6 +7,8 @@ export interface PinSelection {
   readonly name?: string
   /** How to match the name. `iexact` and `ipartial` ignore case. @default 'exact' */
   readonly match?: 'exact' | 'iexact' | 'partial' | 'ipartial'
+  /** Includes only pins whose CID starts with this text. @default all pins */
+  readonly cidPrefix?: string
   /** Metadata entries that the pins must have. */
   readonly metadata?: Readonly<Record<string, string>>
   /** Includes only pins in one of these replication states. @default all pins */
@@ -54,9 +56,19 @@ export function selectionQuery(
   selection: PinSelection,
   more: Readonly<Record<string, string | number | undefined>>
 ): string {
-  const { name, match, metadata = {}, replicas, peer, owner, order, minSize, maxSize } = selection
+  const { name, match, metadata = {}, replicas, peer, owner, order, minSize, maxSize, cidPrefix } = selection
   const sizes = { 'min-size': minSize, 'max-size': maxSize }
-  const given = { ...more, name, match, replicas: replicas?.join(), peer, owner, order, ...sizes }
+  const given = {
+    ...more,
+    name,
+    match,
+    replicas: replicas?.join(),
+    peer,
+    owner,
+    order,
+    'cid-prefix': cidPrefix,
+    ...sizes
+  }
   const params = new Map<string, string>()
   for (const [key, value] of Object.entries(given)) if (value !== undefined) params.set(key, String(value))
   for (const [key, value] of Object.entries(metadata)) params.set(`meta-${key}`, value)

@@ -56,6 +56,7 @@ export const selectionFlags = {
     default: 'exact',
     summary: 'how to match --name: exact or partial. Use iexact or ipartial to ignore case'
   }),
+  'cid-prefix': string({ helpValue: 'TEXT', summary: 'list only pins whose CID starts with this text' }),
   metadata: strings({ form: 'pair', summary: 'list only pins with this key=value in their metadata (repeatable)' }),
   replicas: string({
     form: 'list',

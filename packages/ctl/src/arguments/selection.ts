@@ -37,7 +37,9 @@ export function selectPins<T>(client: ClusterClient, values: SelectionValues, li
 export function isSearch(values: SelectionValues): boolean {
   const { name, replicas, peer, owner, metadata, newest, largest, limit } = values
   const sizes = [values['min-size'], values['max-size']]
-  return [name, replicas, peer, owner, metadata?.length, newest, largest, limit, ...sizes].some(Boolean)
+  return [name, replicas, peer, owner, metadata?.length, newest, largest, limit, values['cid-prefix'], ...sizes].some(
+    Boolean
+  )
 }
 
 /** @throws ExitError if the peer cannot search, and for invalid values */
@@ -53,6 +55,7 @@ export async function readSelection(client: ClusterClient, values: SelectionValu
   if (isSearch(values)) await requireExtended(client, 'search the pinset')
   return {
     ...(name !== '' && { name, match }),
+    ...(values['cid-prefix'] && { cidPrefix: values['cid-prefix'] }),
     metadata,
     ...(replicas.length > 0 && { replicas }),
     ...(peer !== '' && { peer: await resolvePeer(client, peer) }),

@@ -1,3 +1,4 @@
+import { searchKey } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 
 /** Comparison of names: equal or contained, and case-sensitive or not (`i`). */
@@ -16,6 +17,8 @@ export interface PinFilter {
   readonly metadata: ReadonlyMap<string, string>
   /** A peer that the pin must be allocated to. Only `scan` applies it. @default any peer */
   readonly peer?: PeerId
+  /** The start of the CID. Only `scan` applies it. @default any CID */
+  readonly cidPrefix?: string
 }
 
 /** Fields of a pin that are searched. */
@@ -40,15 +43,15 @@ export function pinPredicate(filter: PinFilter): PinPredicate {
 
 function namePredicate({ name, match }: PinFilter): (given: string) => boolean {
   if (name === '') return () => true
-  const lower = name.toLowerCase()
+  const lower = searchKey(name)
   switch (match) {
     case 'exact':
       return (given) => given === name
     case 'iexact':
-      return (given) => given.toLowerCase() === lower
+      return (given) => searchKey(given) === lower
     case 'partial':
       return (given) => given.includes(name)
     case 'ipartial':
-      return (given) => given.toLowerCase().includes(lower)
+      return (given) => searchKey(given).includes(lower)
   }
 }

@@ -1,4 +1,4 @@
-import { controlKey, parseCid, quote, Time } from '@ipfs-cluster/api'
+import { controlKey, parseCid, quote, searchKey, Time } from '@ipfs-cluster/api'
 import type { AllocatedPin, PeerId, Pin, PinType, Requirement } from '@ipfs-cluster/api'
 import { keyOfCidText } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Cluster } from '@ipfs-cluster/core'
@@ -53,20 +53,22 @@ export async function* scan(
   const needsOwners = (text: string | Buffer): boolean =>
     searchesOwners && (text.includes(REQUESTED) || text.includes(UNNAMED))
   const mayMatch: NamePredicate = (names) =>
-    needsOwners(names) || (ignoresCase ? lowerCase(names.toString()).includes(required) : names.includes(required))
+    needsOwners(names) || (ignoresCase ? searchKey(names.toString()).includes(required) : names.includes(required))
   for await (const lines of state.listLines({ ...options, ...(required !== '' && { mayMatch }) })) {
     const text = lines.bytes.toString()
     lines.release()
     const found: FoundPin[] = []
     const hasOwners = needsOwners(text)
-    const pins = Array.from(
-      linesWith(hasOwners ? '' : required, text, ignoresCase),
-      (line) => JSON.parse(line) as PinJson
-    )
+    const candidates =
+      filter.cidPrefix === undefined
+        ? linesWith(hasOwners ? '' : required, text, ignoresCase)
+        : linesWith(filter.cidPrefix, text, false)
+    const pins = Array.from(candidates, (line) => JSON.parse(line) as PinJson)
     const ownerNames = hasOwners && cluster !== undefined ? await namesOfOwners(cluster, pins) : undefined
     for (const pin of pins) {
       const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } = pin
       if (types !== 0 && (typeBitsOf({ type, maxDepth }) & types) === 0) continue
+      if (!cid.startsWith(filter.cidPrefix ?? '')) continue
       if (filter.peer !== undefined && allocations.length > 0 && !allocations.includes(filter.peer)) continue
       const key = keyOfCidText(cid)
       const created = creationTime(key, Time.parse(timestamp)).toMilliseconds()
@@ -95,17 +97,17 @@ async function namesOfOwners(
   return new Map(cids.map((cid, i) => [cid, owners[i]?.flatMap(({ name, alias }) => [name, alias]) ?? []]))
 }
 
-/** Text that the line of each matching pin contains, in {@link lowerCase} if case does not matter. */
+/** Text that the line of each matching pin contains, in {@link searchKey} if case does not matter. */
 function requiredText({ name, match, metadata }: PinFilter): string {
   switch (name === '' ? undefined : match) {
     case 'exact':
       return `"name":${quote(name)}`
     case 'iexact':
-      return `"name":${quote(lowerCase(name))}`
+      return `"name":${quote(searchKey(name))}`
     case 'partial':
       return quote(name).slice(1, -1)
     case 'ipartial':
-      return quote(lowerCase(name)).slice(1, -1)
+      return quote(searchKey(name)).slice(1, -1)
     case undefined: {
       const [entry] = metadata
       return entry === undefined ? '' : entry.map(quote).join(':')
@@ -115,9 +117,10 @@ function requiredText({ name, match, metadata }: PinFilter): string {
 
 /** The lines that contain a text, and possibly others. */
 function* linesWith(required: string, text: string, ignoresCase: boolean): Generator<string, void, undefined> {
-  const lower = ignoresCase ? lowerCase(text) : text
-  // A few characters become longer in lower case. The positions then differ, so every line must be examined.
-  const [searched, wanted] = lower.length === text.length ? [lower, required] : [text, '']
+  const lower = ignoresCase ? searchKey(text) : text
+  // A few characters change their length in a search key. The positions then differ, so every line must be examined.
+  const isAligned = !ignoresCase || (lower.length === text.length && text.normalize() === text)
+  const [searched, wanted] = isAligned ? [lower, required] : [text, '']
   let end = 0
   while (end < text.length) {
     const at = searched.indexOf(wanted, end)
@@ -125,12 +128,4 @@ function* linesWith(required: string, text: string, ignoresCase: boolean): Gener
     end = text.indexOf('\n', at) + 1
     yield text.slice(text.lastIndexOf('\n', at) + 1, end)
   }
-}
-
-/**
- * Converts to lower case, and unifies the two forms of sigma. The form depends on the adjacent letters, which differ if
- * a line contains escapes.
- */
-function lowerCase(text: string): string {
-  return text.toLowerCase().replaceAll('ς', 'σ')
 }

@@ -37,21 +37,25 @@ export interface SelectionFilter extends PinFilter {
 
 const allocatedPeer = peerQuery('Return only pins that are allocated to this peer, or to every peer')
 
+export const PAGING_PARAMETERS: QueryGroup<unknown>['parameters'] = [
+  {
+    name: 'limit',
+    type: 'integer',
+    range: [1, MAX_LIMIT],
+    doc: `Number of pins per page, from 1 to ${MAX_LIMIT}. By default, the response includes all matching pins`
+  },
+  {
+    name: 'cursor',
+    type: 'string',
+    doc: 'Value of the `X-Next-Cursor` header from the previous page',
+    empty: 'The first page'
+  }
+]
+
 /** Query parameters that the Go release does not support. The value is undefined if the request sets none of them. */
 export const selection: QueryGroup<Selection | undefined> = {
   parameters: [
-    {
-      name: 'limit',
-      type: 'integer',
-      range: [1, MAX_LIMIT],
-      doc: `Number of pins per page, from 1 to ${MAX_LIMIT}. By default, the response includes all matching pins`
-    },
-    {
-      name: 'cursor',
-      type: 'string',
-      doc: 'Value of the `X-Next-Cursor` header from the previous page',
-      empty: 'The first page'
-    },
+    ...PAGING_PARAMETERS,
     {
       name: 'name',
       type: 'string',
@@ -62,8 +66,9 @@ export const selection: QueryGroup<Selection | undefined> = {
       type: 'string',
       choices: MATCHES,
       default: 'exact',
-      doc: 'How to match `name`. `iexact` and `ipartial` ignore case'
+      doc: 'How to match `name`. `iexact` and `ipartial` ignore case, and how accents are encoded'
     },
+    { name: 'cid-prefix', type: 'string', doc: 'Return only pins whose CID starts with this text' },
     { name: 'meta-<key>', type: 'string', doc: 'Return only pins that have this metadata key and value' },
     {
       name: 'replicas',
@@ -87,7 +92,7 @@ export const selection: QueryGroup<Selection | undefined> = {
       default: 'key',
       doc:
         'Sort order. `newest` and `oldest` sort by creation time and require `limit`. If you sort by time and ' +
-        'also filter by `name`, `meta-<key>`, `peer`, `replicas` or size, the peer scans the entire pinset for each page. ' +
+        'also filter by `name`, `cid-prefix`, `meta-<key>`, `peer`, `replicas` or size, the peer scans the entire pinset for each page. ' +
         '`largest` always does, and puts pins of unknown size last. Selecting or sorting by size omits shards'
     }
   ],
@@ -136,7 +141,7 @@ function readSelection(query: QueryParams): Selection | undefined {
   }
 }
 
-function readLimit(query: QueryParams): number | undefined {
+export function readLimit(query: QueryParams): number | undefined {
   const limit = getInteger(query, 'limit', 0)
   if (getText(query, 'limit') === '') return undefined
   if (limit < 1 || limit > MAX_LIMIT) {
@@ -155,13 +160,16 @@ function readFilter(query: QueryParams, needsScan: boolean): SelectionFilter | u
   const replicas = readReplicas(query)
   const peer = allocatedPeer.read(query)
   const sizes = readSizes(query)
-  if (!needsScan && name === '' && metadata.size === 0 && (replicas ?? peer ?? sizes) === undefined) return undefined
+  const cidPrefix = getText(query, 'cid-prefix')
+  const hasText = name !== '' || cidPrefix !== '' || metadata.size > 0
+  if (!needsScan && !hasText && (replicas ?? peer ?? sizes) === undefined) return undefined
   return {
     name,
     match,
     metadata,
     before: Infinity,
     after: -Infinity,
+    ...(cidPrefix !== '' && { cidPrefix }),
     ...(replicas && { replicas }),
     ...(sizes && { sizes }),
     ...(peer !== undefined && { peer })
