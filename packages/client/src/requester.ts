@@ -156,12 +156,12 @@ export class Requester {
   async *bytes(path: string, options: RequestOptions = {}): AsyncGenerator<Uint8Array, void, void> {
     const response = await this.#send('GET', path, framed(options))
     if (response.status >= 400) throw errorOf(response, await this.#readAll(response))
-    options.onAnswer?.((name) => response.header(name))
     yield* streamBody(response)
   }
 
   async #send(method: TransportRequest['method'], path: string, options: RequestOptions): Promise<TransportResponse> {
     const response = await this.#request(method, path, options)
+    if (response.status < 400) options.onAnswer?.((name) => response.header(name))
     const since = response.header('x-no-leader-since')
     if (since !== undefined) this.#init.onOutage?.(since)
     return response

@@ -1,8 +1,34 @@
 import { cidToText, EmptiedTrash, PinResult, TrashEntry } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import { listOf } from './decoders.ts'
+import { queryOf } from './query.ts'
 import type { Requester } from './requester.ts'
+
+/** Options of {@link TrashClient.list}. */
+export interface ListTrashOptions extends AbortOptions {
+  /** Lists only entries whose name, owner or CID contains this text, in any letter case. @default all entries */
+  readonly search?: string | undefined
+  /** Lists only entries that were removed within this many milliseconds, by the peer's clock. @default all entries */
+  readonly since?: number | undefined
+  /** Lists one page of 1 to 1000 entries. @default all entries */
+  readonly limit?: number | undefined
+  /** The `next` cursor of the previous page. @default the first page */
+  readonly cursor?: string | undefined
+  /** Called before the first entry. */
+  readonly onSummary?: (summary: TrashSummary) => void
+}
+
+/** Facts about a listing of the trash. */
+export interface TrashSummary {
+  /** The number of selected entries on all pages. */
+  readonly total: number
+  /** The peers whose entries are missing, because they did not respond. */
+  readonly silentPeers: readonly PeerId[]
+  /** The cursor of the next page; undefined on the last one. */
+  readonly next: string | undefined
+}
 
 /** Manages removed pins whose content the peers still keep. Go peers respond to these requests with status 404. */
 export class TrashClient {
@@ -13,9 +39,18 @@ export class TrashClient {
     this.#requester = requester
   }
 
-  /** Lists the entries of the peers that are up. The role `user` gets only its own entries. */
-  list(options: AbortOptions = {}): AsyncIterable<TrashEntry> {
-    return this.#requester.stream('GET', '/trash', TrashEntry, options)
+  /** Lists the entries of the peers that respond, the newest first. The role `user` gets only its own entries. */
+  list({ search, since, limit, cursor, onSummary, ...options }: ListTrashOptions = {}): AsyncIterable<TrashEntry> {
+    const query = queryOf({ search: search || undefined, since: since && Math.ceil(since / 1000), limit, cursor })
+    return this.#requester.stream('GET', `/trash${query}`, TrashEntry, {
+      ...options,
+      onAnswer: (header) =>
+        onSummary?.({
+          total: Number(header('x-total-count') ?? 0),
+          silentPeers: header('x-silent-peers')?.split(',') ?? [],
+          next: header('x-next-cursor')
+        })
+    })
   }
 
   /**

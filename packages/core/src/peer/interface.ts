@@ -298,8 +298,12 @@ export interface ClusterBackup {
 
 /** The trash of all peers. A caller with the role `user` can only list and restore their own entries. */
 export interface ClusterTrash {
-  /** Merges the entries of the peers that are up, without shards. Sorted like the pinset. */
-  list(options?: AbortOptions): AsyncIterable<TrashEntry>
+  /**
+   * Merges the entries of the peers that are up, without shards. Sorted like the pinset.
+   *
+   * @param options - `onSilent` is called for each peer whose entries are missing
+   */
+  list(options?: AbortOptions & { onSilent?: ((peer: PeerId) => void) | undefined }): AsyncIterable<TrashEntry>
   /**
    * Pins a CID again, with its options, shards and owners, but without an expiry that has passed. A version returns to
    * its alias, and a removed alias returns with its whole history.

@@ -21,6 +21,11 @@ export interface TrashPeersComponents {
   extensionRpc: RpcClient | undefined
 }
 
+export interface ListingOptions extends AbortOptions {
+  /** Called for each peer whose entries are missing, because it is down or does not respond. */
+  onSilent?: ((peer: PeerId) => void) | undefined
+}
+
 /** An entry of one peer. */
 export type HeldEntry = PeerEntry & { peer: PeerId }
 
@@ -33,9 +38,11 @@ export class TrashPeers {
   }
 
   /** The entries of each peer, sorted by key. A peer that fails before its first entry counts as down. */
-  listings(keys: string[], options: AbortOptions): AsyncGenerator<HeldEntry, undefined>[] {
+  listings(keys: string[], { onSilent, ...options }: ListingOptions): AsyncGenerator<HeldEntry, undefined>[] {
     const { log } = this.#components
-    return this.#holders().map(async function* ([peer, holder]): AsyncGenerator<HeldEntry, undefined> {
+    const holders = this.#holders()
+    for (const peer of this.#members()) if (!holders.some(([id]) => id === peer)) onSilent?.(peer)
+    return holders.map(async function* ([peer, holder]): AsyncGenerator<HeldEntry, undefined> {
       let hasBegun = false
       try {
         for await (const batch of holder.list(keys, options)) {
@@ -45,6 +52,7 @@ export class TrashPeers {
       } catch (err) {
         if (hasBegun || options.signal?.aborted === true) throw err
         log.warn(`could not read the trash of ${peer}: ${messageOf(err)}`)
+        onSilent?.(peer)
       }
     })
   }
@@ -65,11 +73,10 @@ export class TrashPeers {
    * @param cids - empty for all entries
    */
   async empty(cids: readonly CID[], options: AbortOptions): Promise<EmptiedTrash[]> {
-    const { peers, peerTable } = this.#components
+    const { peers } = this.#components
     const holders = new Map(this.#holders())
-    const all = peerTable.members().flatMap(({ id, features }) => (features.includes('trash') ? id : []))
     return Promise.all(
-      [...new Set([...holders.keys(), ...all])].map(async (peer) => {
+      [...new Set([...holders.keys(), ...this.#members()])].map(async (peer) => {
         const emptied = holders.get(peer)?.empty(cids.map(pinKey), options)
         const result = await emptied?.catch((err: unknown) => ({ error: messageOf(err) }))
         return { peer, peername: peers.nameOf(peer), pins: 0, bytes: 0, error: '', ...(result ?? { error: DOWN }) }
@@ -94,6 +101,11 @@ export class TrashPeers {
   async *untracked(options: AbortOptions = {}): AsyncGenerator<UntrackedPin> {
     for (const [peer, holder] of this.#holders())
       for await (const cids of holder.untracked(options)) yield* cids.map((cid) => ({ cid, peer }))
+  }
+
+  /** The peers that have a trash, even if they are down. */
+  #members(): PeerId[] {
+    return this.#components.peerTable.members().flatMap(({ id, features }) => (features.includes('trash') ? id : []))
   }
 
   #holders(): [PeerId, TrashHolder][] {

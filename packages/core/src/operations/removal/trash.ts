@@ -9,7 +9,7 @@ import type {
   TrashEntry
 } from '@ipfs-cluster/api'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { withTimeout } from '@ipfs-cluster/runtime'
+import { inBatches, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
@@ -22,6 +22,7 @@ import type { PeerEntry } from '../../members/rpc/trash-calls.ts'
 import { isChildPin } from '../../state/child-pin-metadata.ts'
 import { asRequested, isRequested } from '../../state/control.ts'
 import { isExpired } from '../../state/index.ts'
+import type { PinState } from '../../state/index.ts'
 import { policyNameOf } from '../../state/policy-pins.ts'
 import { asOperatorPin, isHeldForRequests, isLesser, sharedPin } from '../../state/retention.ts'
 import { trashedPin } from '../../tracker/trash/entry.ts'
@@ -34,7 +35,7 @@ import { TAKEDOWN } from '../requests/request-view.ts'
 import { ownerOf, withRequests } from './owners.ts'
 import type { Owners } from './owners.ts'
 import type { Removals } from './removals.ts'
-import type { HeldEntry } from './trash-peers.ts'
+import type { HeldEntry, ListingOptions } from './trash-peers.ts'
 import { byKey, combined } from './trash-peers.ts'
 import { alreadyPinned, notInTrash, TrashedContent } from './trashed-content.ts'
 import type { Trashed, TrashedContentComponents } from './trashed-content.ts'
@@ -44,9 +45,12 @@ import type { TrashedVersionsComponents } from './trashed-versions.ts'
 /** The maximum number of removed pin requests that one call reads ahead of the `pin-requests` controller. */
 const MAX_UNRECORDED = 10_000
 
+/** The number of entries whose CIDs one read looks up in the pinset. */
+const LOOKUP_BATCH = 500
+
 export interface TrashComponents
   extends TrashedContentComponents, Pick<TrashedVersionsComponents, 'records' | 'table' | 'aliases'> {
-  state: TrashedContentComponents['state'] & TrashedVersionsComponents['state']
+  state: TrashedContentComponents['state'] & TrashedVersionsComponents['state'] & Pick<PinState, 'getStored'>
   removalGate: Pick<RemovalGate, 'sync' | 'now'>
   denials: Pick<Denials, 'check' | 'denies'>
   pinning: Pick<Pinning, 'checkWritable' | 'pin' | 'change' | 'get' | 'pinRequested'>
@@ -90,25 +94,36 @@ export class Trash {
     this.#versions = new TrashedVersions({ ...components, content: this.#content })
   }
 
-  async *list({ user, ...options }: TrashOptions = {}): AsyncGenerator<TrashEntry> {
-    const { trashPeers, removalGate } = this.#components
+  async *list({ user, onSilent, ...options }: TrashOptions & ListingOptions = {}): AsyncGenerator<TrashEntry> {
+    const { state, trashPeers, removalGate } = this.#components
     await removalGate.sync(options)
     // The unrecorded removals are read before the releases, so that a removal that is recorded meanwhile appears in one
     // of the two.
     const unrecorded = await this.#unrecorded(options)
     const records = [inKeyOrder(unrecorded), this.#releases(options), this.#removedVersions(options)]
-    for await (const [key, items] of byKey<Listed>([...records, ...trashPeers.listings([], options)])) {
-      const entry = await this.#describe(pinKeyToCid(key), items, { user, ...options })
-      if (entry !== undefined) yield entry
+    const groups = byKey<Listed>([...records, ...trashPeers.listings([], { onSilent, ...options })])
+    for await (const groupBatch of inBatches(groups, LOOKUP_BATCH, () => 1)) {
+      const stored = await state.getStored(
+        groupBatch.map(([key]) => key),
+        options
+      )
+      const pinned = new Set(stored.map(({ key }) => key))
+      for (const [key, items] of groupBatch) {
+        const cid = pinKeyToCid(key)
+        const current = pinned.has(key) ? await state.get(cid, options) : undefined
+        const entry = await this.#describe(cid, current, items, user)
+        if (entry !== undefined) yield entry
+      }
     }
   }
 
   async #describe(
     cid: CID,
+    current: Pin | undefined,
     items: readonly Listed[],
-    { user, ...options }: TrashOptions
+    user: string | undefined
   ): Promise<TrashEntry | undefined> {
-    const { state, removals } = this.#components
+    const { removals } = this.#components
     const entries = items.filter((item) => 'peer' in item)
     const recorded = items.find((item) => 'release' in item)?.release
     const removed = items.find((item) => 'removed' in item)?.removed
@@ -118,7 +133,6 @@ export class Trash {
       .map(({ version }) => version)
       .filter((each) => this.#isRecent(each, user))
     if (user !== undefined && versions.length === 0 && !hasOwner(release, user)) return undefined
-    const current = await state.get(cid, options)
     const held = entries.length > 0 ? (entries as PeerEntry[]).reduce(combined) : undefined
     const isShown = current === undefined || (user === undefined && held && exceeds(trashedPin(cid, held.pin), current))
     const entry = isShown === true ? held : undefined

@@ -24,9 +24,9 @@ export function trashView(
 ): ClusterTrash {
   const user = caller.role === 'user' ? (caller.user ?? '') : undefined
   return {
-    async *list({ signal } = {}) {
+    async *list({ signal, onSilent } = {}) {
       authorize('pins:read', 'list-trash')
-      yield* trash.list({ signal, user })
+      yield* trash.list({ signal, user, onSilent })
     },
     restore: (cid, { signal } = {}) =>
       call({ kind: 'restore', cid }, { signal }, () => trash.restore(cid, { signal, user })),

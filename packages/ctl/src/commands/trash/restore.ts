@@ -5,7 +5,7 @@ import { ApiError } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
 import { readCid } from '../../arguments/parse.ts'
-import { selectTrash, sinceFlag } from '../../arguments/trash.ts'
+import { selectTrash, trashFlags } from '../../arguments/trash.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { EXIT } from '../../exit-status.ts'
@@ -34,7 +34,7 @@ and exits with status 2.
   static override strict = false
   static override flags = {
     all: bool({ summary: 'restore all pins that "trash ls" lists' }),
-    since: sinceFlag,
+    ...trashFlags,
     'dry-run': bool({ summary: 'list the pins without restoring them' })
   }
   static override args = { cid: arg({ description: 'CID of a removed pin' }) }
@@ -42,7 +42,8 @@ and exits with status 2.
   async run(): Promise<number> {
     const { argv, flags, given } = this.input(TrashRestoreCommand)
     const { stderr } = this.context
-    if (given.has('since') && !flags.all) throw new ExitError('error : --since needs --all')
+    const filter = Object.keys(trashFlags).find((name) => given.has(name))
+    if (filter !== undefined && !flags.all) throw new ExitError(`error : --${filter} needs --all`)
     if (flags.all !== (argv.length === 0)) throw new ExitError('error : specify either CIDs or --all')
     const named = [...new Set(argv)].map((text) => ({ cid: readCid(text, 'parsing cid') }))
     return this.ask(async (client, output) => {
@@ -50,7 +51,7 @@ and exits with status 2.
       if (flags['dry-run']) {
         const missing = new Set(named.map(({ cid }) => cidToText(cid)))
         let count = 0
-        for await (const entry of selectTrash(client, flags, given)) {
+        for await (const entry of selectTrash(client, { ...flags, given }, stderr)) {
           if (!flags.all && !missing.delete(cidToText(entry.cid))) continue
           count++
           output.print(trashPrinter, entry)
@@ -68,7 +69,7 @@ and exits with status 2.
         })
       let total = 0
       let restored = 0
-      const entries = flags.all ? selectTrash(client, flags, given) : named
+      const entries = flags.all ? selectTrash(client, { ...flags, given }, stderr) : named
       for await (const pin of pMapIterable(entries, restore, { concurrency: CONCURRENCY })) {
         total++
         if (pin === undefined) continue

@@ -4,9 +4,19 @@ import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
+import { NEXT_CURSOR, PAGE_HEADERS } from '../listing/page-lines.ts'
+import { entriesFrom, formatTrashCursor, trashPage, trashSelection } from '../listing/trash-page.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
+
+const TOTAL = 'X-Total-Count'
+const SILENT_PEERS = 'X-Silent-Peers'
+const LIST_HEADERS = {
+  ...PAGE_HEADERS,
+  [TOTAL]: 'Number of selected entries on all pages',
+  [SILENT_PEERS]: 'IDs of the peers whose entries are missing because they did not respond, separated by commas'
+}
 
 const EMPTIED = [{ status: 200, doc: 'The result on each peer', type: EmptiedTrash, form: 'list' }] as const
 
@@ -18,13 +28,26 @@ export const trashRoutes: readonly Route<Cluster>[] = [
     path: '/trash',
     access: 'pins:read',
     isExtension: true,
-    summary: 'Lists the removed pins that can be restored. The role `user` gets only its own',
+    summary: 'Lists the removed pins that can be restored, the newest first. The role `user` gets only its own',
+    query: { selection: trashSelection },
     responses: [
-      { status: 200, doc: 'A stream of entries', type: TrashEntry, form: 'lines' },
-      { status: 204, doc: 'The peers that are up have no trash' }
+      { status: 200, doc: 'A stream of entries', type: TrashEntry, form: 'lines', headers: LIST_HEADERS },
+      { status: 204, doc: 'The peers that respond have no such entries', headers: LIST_HEADERS }
     ],
-    errors: { 500: FAILED },
-    handle: ({ trash }, _values, { signal }) => lines(mapStream(trash.list({ signal }), TrashEntry.toLine))
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    async handle({ trash }, { selection }, { signal }) {
+      const page = await trashPage(trash, selection, { signal })
+      const { next, total, silent } = page
+      const headers = [
+        ...(next === undefined || selection.limit === undefined ? [] : [NEXT_CURSOR, formatTrashCursor(next)]),
+        ...(silent.length === 0 ? [] : [SILENT_PEERS, silent.join()]),
+        TOTAL,
+        String(total),
+        'Access-Control-Expose-Headers',
+        Object.keys(LIST_HEADERS).join(', ')
+      ]
+      return { ...lines(mapStream(entriesFrom(page, trash, selection, { signal }), TrashEntry.toLine)), headers }
+    }
   }),
   clusterRoute({
     name: 'trashRestore',
