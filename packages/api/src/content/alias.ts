@@ -270,6 +270,8 @@ export const AliasVersion = struct('AliasVersion', {
    * aliases.
    */
   isUnavailable: optional('unavailable', absentable(boolean)),
+  /** True if the root of the version is on a denylist, so that the cluster does not serve it. */
+  isDenied: optional('denied', absentable(boolean)),
   /** True if an unavailable version has a damaged replica, from which its intact files can be restored. */
   isDamaged: optional('damaged', absentable(boolean)),
   /** True if the version lacks blocks whose loss is accepted. Its other files can be restored. */

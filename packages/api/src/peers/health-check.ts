@@ -21,3 +21,21 @@ export const HealthCheck = struct('HealthCheck', {
   /** IDs of the affected peers. */
   peers: optional('peers', list(peerId))
 })
+
+/** The parenthesis with which the text of an unknown check ends. */
+const CAUSE = / \(([^()]*)\)$/
+
+/**
+ * Merges the unknown checks that have the same cause, so that one slow peer is one problem. The result has the place of
+ * the first.
+ */
+export function mergeUnknownChecks(checks: readonly HealthCheck[]): HealthCheck[] {
+  const causeOf = ({ state, text }: HealthCheck): string | undefined =>
+    state === 'unknown' ? CAUSE.exec(text)?.[1] : undefined
+  return [...Map.groupBy(checks, (check) => causeOf(check) ?? check)].flatMap(([cause, group]) => {
+    const [first] = group
+    if (first === undefined || typeof cause !== 'string' || group.length === 1) return group
+    const names = group.map(({ name }) => name).join(', ')
+    return { ...first, name: `${group.length} checks`, text: `${cause}, so these checks have no result: ${names}` }
+  })
+}

@@ -18,6 +18,7 @@ const VERSION_COLUMNS: Columns = {
 }
 
 const UNAVAILABLE = 'cannot be restored now: no peer that is up has its content'
+const DENIED = 'not served: its content is on a denylist'
 const ACCEPTED_LOSS = 'lacks blocks whose loss is accepted'
 const INCOMPLETE = 'incomplete: lacks paths that could not be read'
 const DAMAGED = 'has lost blocks: "get" restores the other files'
@@ -36,6 +37,7 @@ export const aliasPrinter: Printer<Alias> = {
     const notes = joined(
       update,
       newest?.reason,
+      alias.versions.some(({ state, isDenied }) => state === 'current' && isDenied) ? DENIED : '',
       newest?.isIncomplete ? INCOMPLETE : '',
       alias.versions.some(({ isFork }) => isFork) ? 'has a fork: see "alias show"' : '',
       followNote(alias),
@@ -56,6 +58,7 @@ export const aliasLogPrinter: Printer<Alias> = {
       const sizes = [size, addedBytes].map((bytes) => (bytes === undefined ? '' : sizeOf(bytes)))
       const loss = each.isDamaged ? DAMAGED : UNAVAILABLE
       const notes = joined(
+        each.isDenied ? DENIED : '',
         each.isUnavailable ? loss : '',
         each.isIncomplete ? INCOMPLETE : '',
         each.hasAcceptedLoss ? ACCEPTED_LOSS : '',

@@ -21,7 +21,7 @@ import { shortTime, sizeOf } from './text/humanize.ts'
 const PIN_COLUMNS: Columns = {
   CID: 'id',
   TYPE: 'wide',
-  ADDED: 'wide',
+  CHANGED: 'wide',
   EXPIRES: 'wide',
   DESIRED: 'optional',
   PEERS: 'text',

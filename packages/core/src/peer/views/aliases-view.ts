@@ -25,7 +25,11 @@ import { aliasEdits } from './alias-edits.ts'
  * @param resolve - resolves paths within the limits of the caller
  */
 export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['resolve']): ClusterAliases {
-  const { aliases, aliasTable, publishing } = useCases
+  const { aliases, aliasTable, publishing, denials } = useCases
+  const withDenials = async (alias: Alias): Promise<Alias> => {
+    const denied = await Promise.all(alias.versions.map(({ cid }) => denials.denies(cid)))
+    return { ...alias, versions: alias.versions.map((each, i) => (denied[i] ? { ...each, isDenied: true } : each)) }
+  }
   /** Admits a change, and runs it. A dry run is not audited, because it changes nothing. */
   const call = async <T>(
     change: Change,
@@ -73,14 +77,12 @@ export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['re
       const current = await aliasTable.resolve(alias)
       return version === undefined ? current : aliasTable.history(alias).named(version).find(isLive)?.cid
     },
-    list(cid) {
+    async list(cid) {
       const user = userOf(gate)
-      return aliasTable.describe(
-        user === undefined ? undefined : [...aliasTable.names(user), ...aliasTable.shares.aliasesOf(user)],
-        cid
-      )
+      const names = user === undefined ? undefined : [...aliasTable.names(user), ...aliasTable.shares.aliasesOf(user)]
+      return Promise.all((await aliasTable.describe(names, cid)).map(withDenials))
     },
-    get: async (name, options) => aliases.get(aliasOf(name, 'read'), options),
+    get: async (name, options) => withDenials(await aliases.get(aliasOf(name, 'read'), options)),
     share: async (name, user, { write = false, ...abort } = {}) => share(name, user, { write }, abort),
     unshare: async (name, user, abort = {}) => share(name, user, undefined, abort),
     async publish(name, { key, ...abort } = {}) {

@@ -1,4 +1,4 @@
-import { HealthCheck } from '@ipfs-cluster/api'
+import { HealthCheck, mergeUnknownChecks } from '@ipfs-cluster/api'
 import type { Block, Details, Printer } from '../printer.ts'
 import { countOf, shortTime } from '../text/humanize.ts'
 import type { Tone } from '../text/paint.ts'
@@ -16,11 +16,13 @@ export function checksPrinter(withPassing: boolean): Printer<readonly HealthChec
 
 /** A summary, and then each problem with its fix. */
 export function checksView(checks: readonly HealthCheck[], withPassing: boolean): Block[] {
-  const details: Details['details'] = listed(checks, withPassing).map(({ name, state, text, advice, since }) => [
-    [{ text: state, tone: SEVERITY_TONES[state] }, name],
-    since.isZero ? text : `${text} (since ${shortTime(since)})`,
-    advice && `Fix: ${advice}`
-  ])
+  const details: Details['details'] = mergeUnknownChecks(listed(checks, withPassing)).map(
+    ({ name, state, text, advice, since }) => [
+      [{ text: state, tone: SEVERITY_TONES[state] }, name],
+      since.isZero ? text : `${text} (since ${shortTime(since)})`,
+      advice && `Fix: ${advice}`
+    ]
+  )
   return [summaryOf(checks), ...(details.length === 0 ? [] : ['', { head: ['STATE', 'CHECK', 'DETAILS'], details }])]
 }
 

@@ -355,6 +355,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "AliasVersion.size": "Bytes of the content. Omitted if unknown, and in the list of all aliases.",
   "AliasVersion.added_bytes": "Bytes that the version adds to the previous version. Omitted in the same cases as `size`.",
   "AliasVersion.unavailable": "True if the version was replicated once, but no running peer stores its content. Omitted in the list of all aliases.",
+  "AliasVersion.denied": "True if the root of the version is on a denylist, so that the cluster does not serve it.",
   "AliasVersion.damaged": "True if an unavailable version has a damaged replica, from which its intact files can be restored.",
   "AliasVersion.accepted_loss": "True if the version lacks blocks whose loss is accepted. Its other files can be restored.",
   "AliasVersion.kept_by": "Why the version is kept. Empty if it has failed or is about to be removed. Omitted in the list of all aliases.",
