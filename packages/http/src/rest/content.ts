@@ -52,6 +52,8 @@ export interface ContentForm {
   /** Name for the saved file. If empty, the name in the path is used. */
   readonly filename: string
   readonly isDownload: boolean
+  /** Name of the top entry of a tar archive. @default the last name of the path */
+  readonly tarRoot?: string | undefined
   /** Applies to the format `car`. @default the whole DAG */
   readonly blocks?: CarSelection
 }
@@ -128,7 +130,7 @@ async function carReply(
 async function tarReply(
   source: ContentSource,
   found: Found,
-  { filename }: ContentForm,
+  { filename, tarRoot }: ContentForm,
   request: HttpRequest
 ): Promise<Reply> {
   const { node, name } = found
@@ -137,7 +139,7 @@ async function tarReply(
   const tag = `W/"${cidToText(node.cid)}.tar"`
   const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition(filename || `${name}.tar`, true)]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
-  const bytes = await withFirstChunk(archive(source, found, request), request)
+  const bytes = await withFirstChunk(archive(source, { ...found, name: tarRoot ?? name }, request), request)
   return bytesReply({ headers, bytes, contentType: 'application/x-tar' })
 }
 

@@ -59,6 +59,11 @@ const contentForm: QueryGroup<ContentForm> = {
       doc: 'File name for the download. Its extension determines the content type'
     },
     { name: 'download', type: 'boolean', default: false, doc: 'Make browsers save the file instead of displaying it' },
+    {
+      name: 'tar-root',
+      type: 'string',
+      doc: 'With `format=tar`, the name of the top entry. By default, it is the last name of the path'
+    },
     { name: 'below', type: 'string', doc: 'With `format=car`, a further path below that of the request, in base64url' },
     {
       name: 'entries',
@@ -82,8 +87,15 @@ const contentForm: QueryGroup<ContentForm> = {
     format: readFormat(query.get('format') ?? ''),
     filename: query.get('filename') ?? '',
     isDownload: query.get('download') === 'true',
+    tarRoot: readTarRoot(query.get('tar-root') ?? ''),
     blocks: carSelectionFromQuery(query)
   })
+}
+
+function readTarRoot(name: string): string | undefined {
+  if (/^\.\.?$|[/\\\0]/.test(name))
+    throw new ClusterError('ERR_BAD_REQUEST', 'parameter tar-root must be a file name, without a slash or backslash')
+  return name || undefined
 }
 
 function readFormat(text: string): ContentForm['format'] {
