@@ -235,3 +235,16 @@ export const WhoAmI = struct('WhoAmI', {
   /** The token of this request. Omitted for administrators from `service.json`. */
   token: optional('token', absentable(TokenInfo))
 })
+
+/** Returns the remaining quota in bytes. It is Infinity without a quota on bytes, and negative above the quota. */
+export function bytesLeft({ maxBytes, usage }: UserInfo): number {
+  return maxBytes === 0 ? Infinity : maxBytes - usage.bytes - beyondAllowance(usage.removedBytes, maxBytes)
+}
+
+/**
+ * The part of the removed content that counts toward a quota. Removed content stays for a while. One quota of it is
+ * free, so that a user can replace all content.
+ */
+export function beyondAllowance(removed: number | undefined, quota: number): number {
+  return Math.max(0, (removed ?? 0) - quota)
+}

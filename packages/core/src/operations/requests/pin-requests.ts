@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import {
+  bytesLeft,
   ClusterError,
   emptyLabels,
   emptyPin,
@@ -39,7 +40,7 @@ import type { Policies } from '../../allocation/policies/index.ts'
 import { checkStorable } from '../../state/codec/storable.ts'
 import { Fetches } from './fetches.ts'
 import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
-import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
+import { bytesError, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
 import { ownedPin, TAKEDOWN } from './request-view.ts'
 

@@ -1,4 +1,4 @@
-import { ClusterError, readableSize } from '@ipfs-cluster/api'
+import { beyondAllowance, bytesLeft, ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { UserInfo } from '@ipfs-cluster/api'
 
 /** The effect of a request on the usage of its owner. */
@@ -79,13 +79,6 @@ export function checkPins({ usage, maxPins }: UserInfo, added: number, subject =
   )
 }
 
-/** Returns the remaining quota in bytes. It is Infinity without a quota on bytes, and negative above the quota. */
-export function bytesLeft(user: UserInfo): number {
-  return user.maxBytes === 0
-    ? Infinity
-    : user.maxBytes - user.usage.bytes - beyondAllowance(user.usage.removedBytes, user.maxBytes)
-}
-
 /** @param needed - a lower bound on the bytes that the subject needs */
 export function bytesError(user: UserInfo, needed: number, subject = 'the content needs'): ClusterError {
   const { usage, maxBytes } = user
@@ -97,11 +90,6 @@ export function bytesError(user: UserInfo, needed: number, subject = 'the conten
       ? `Recent removals and failed uploads use ${readableSize(removed)}. Wait until they expire`
       : 'Remove pins'
   )
-}
-
-/** Removed content stays for a while. One quota of it is free, so that a user can replace all content. */
-function beyondAllowance(removed: number | undefined, quota: number): number {
-  return Math.max(0, (removed ?? 0) - quota)
 }
 
 function exceeds(amount: number, limit: number): boolean {

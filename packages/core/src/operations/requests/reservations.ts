@@ -1,4 +1,4 @@
-import { ClusterError, readableSize } from '@ipfs-cluster/api'
+import { bytesLeft, ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { UserInfo } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
@@ -7,7 +7,7 @@ import { SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { Reservation } from './interface.ts'
-import { bytesError, bytesLeft, checkPins, checkQuotas, NO_CREDIT, withCredit } from './quotas.ts'
+import { bytesError, checkPins, checkQuotas, NO_CREDIT, withCredit } from './quotas.ts'
 import type { Credit } from './quotas.ts'
 
 export interface ReservationsComponents {

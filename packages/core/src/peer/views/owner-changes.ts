@@ -1,4 +1,5 @@
 import {
+  bytesLeft,
   cidToText,
   ClusterError,
   defaultPinOptions,
@@ -20,7 +21,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import { isVersion, versionId } from '../../operations/aliases/version.ts'
 import type { ResolveOptions } from '../../operations/pin/interface.ts'
 import { labelsOf, labelsOfAdd } from '../../operations/requests/index.ts'
-import { bytesError, bytesLeft } from '../../operations/requests/quotas.ts'
+import { bytesError } from '../../operations/requests/quotas.ts'
 import type { OwnedPin, OwnedRequests, OwnedState, RequestLabels } from '../../operations/requests/index.ts'
 import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
