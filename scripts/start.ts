@@ -189,7 +189,13 @@ function describeBusy(busy: readonly BusyPort[], { peers }: QuickstartCluster): 
 
 async function untilInterrupted(cluster: QuickstartCluster): Promise<void> {
   print('\nThe cluster keeps running until you press Ctrl-C.')
-  await Promise.race([cluster.failed(), new Promise((resolve) => signal.addEventListener('abort', resolve))])
+  const reportExit = (error: Error): void => {
+    if (!signal.aborted) process.stderr.write(`\n${error.message}\n`)
+  }
+  // The other peers keep running, so that people can try an outage.
+  const allExited = Promise.all(cluster.peers.map((peer) => peer.failed().catch(reportExit)))
+  await Promise.race([allExited, new Promise((resolve) => signal.addEventListener('abort', resolve))])
+  if (!signal.aborted) throw new Error('all peers have exited')
   print('\nStopping ...')
 }
 

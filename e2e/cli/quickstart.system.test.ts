@@ -148,10 +148,15 @@ describe('npm start, while it runs', () => {
     expect(second.stderr).toMatch(/peer1 from an earlier run is still running in .*\n {2}kill \d+\n$/)
   })
 
-  it('exits with status 1 and names the peer that crashed', async () => {
-    for (const pid of processesIn(join(peer, 'peer2'))) process.kill(pid, 'SIGKILL')
+  it('names a peer that crashed, and keeps the others running until the last one exits', async () => {
+    const kill = (name: string): void => processesIn(join(peer, name)).forEach((pid) => process.kill(pid, 'SIGKILL'))
+    kill('peer2')
+    await run.waitFor(/peer2 exited with SIGKILL: see .*peer2\/daemon\.log\n/)
+    const places = placesOf(run)
+    expect((await fetch(`${places[0]?.rest}/health`)).status).toBe(204)
+    places.forEach((_, index) => kill(`peer${index + 1}`))
     expect(await run.exited).toBe(1)
-    expect(run.stderr).toMatch(/^\npeer2 exited with SIGKILL: see .*peer2\/daemon\.log\n$/)
+    expect(run.stderr).toContain('all peers have exited')
   })
 })
 
