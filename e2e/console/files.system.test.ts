@@ -95,6 +95,7 @@ needs('chromium', 'bash', 'tar').describe('the files of a user in the console', 
     const archive = await save(button('Download as tar'))
     expect(archive.name).toMatch(/^ann-home@1-\w+\.tar$/)
     const [root] = execFileSync('tar', ['-tf', archive.path], { encoding: 'utf8' }).split('\n')
+    expect(root).toMatch(/^ann-home@1-\w+\/?$/)
     expect(execFileSync('tar', ['-xOf', archive.path, join(root!, 'notes.txt')], { encoding: 'utf8' })).toBe(
       'old notes'
     )

@@ -181,7 +181,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     expect(await browser.barriers()).toEqual([])
     expect(failed).toEqual([])
     const token = await sessionToken()
-    await Promise.all([page.waitForResponse(/\/tokens\//), click('Log out')])
+    await Promise.all([page.waitForResponse(/\/token\/session/), click('Log out')])
     await expect(browserClient({ host: new URL(peer.rest), auth: { token } }).version()).rejects.toThrow('revoked')
   })
 
@@ -242,7 +242,12 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
   async function hasNoActions(heading: string): Promise<void> {
     await page.getByRole('heading', { name: heading, level: 1 }).waitFor()
     await page.locator('p.loading').first().waitFor({ state: 'detached' })
-    expect(await page.locator('main button:not(.copy)').filter({ hasNotText: 'Create plan' }).count()).toBe(0)
+    expect(
+      await page
+        .locator('main button:not(.copy)')
+        .filter({ hasNotText: /^(Create plan|Search)$/ })
+        .count()
+    ).toBe(0)
   }
 
   /** Completes the login and consent pages of the provider. */

@@ -21,14 +21,15 @@ import { Data } from './components/data.tsx'
 import { Login, LoginAgain } from './components/login.tsx'
 import { Notices } from './components/notices.tsx'
 import { Shortcuts } from './components/shortcuts.tsx'
+import { messageOf } from './logic/message.ts'
 import { plainText } from './logic/plain-text.ts'
-import { AliasesScreen } from './screens/admin/aliases.tsx'
+import { AliasesScreen } from './screens/aliases/aliases.tsx'
 import { PoliciesScreen } from './screens/admin/policies.tsx'
 import { UsersScreen } from './screens/admin/users.tsx'
 import { OverviewScreen } from './screens/overview/overview.tsx'
 import { PeerScreen } from './screens/peers/peer.tsx'
 import { PeersScreen } from './screens/peers/peers.tsx'
-import { AddScreen } from './screens/pins/add.tsx'
+import { AddScreen } from './screens/add/add.tsx'
 import { PinScreen } from './screens/pins/pin.tsx'
 import { PinsScreen } from './screens/pins/pins.tsx'
 import { TrashScreen } from './screens/pins/trash.tsx'
@@ -92,8 +93,7 @@ function Navigation(): JSX.Element {
   const canRead = can('cluster:read')
   const { value: peer } = useLoaded(
     async (signal) => (canRead ? client.value.id({ signal }) : undefined),
-    [client.value, canRead],
-    { isRenewed: false }
+    [client.value, canRead]
   )
   const peername = plainText(peer?.peername ?? '', 40)
   const title = `${current.value ? screenLabel(current.value) : 'Log in'} · ${peername || 'IPFS Cluster'}`
@@ -152,5 +152,5 @@ function Screen(): JSX.Element {
 
 function reportLogoutFailure(error: unknown): void {
   if (!isRefusal(error))
-    notify('You are logged out, but the peer did not revoke the session. Run ipfs-cluster-ctl token rm.', true)
+    notify(`You are logged out, but the session may stay valid until it expires. ${messageOf(error)}`, true)
 }

@@ -1,17 +1,15 @@
 /** The web console of a peer. Everything that it does is a route of the REST API, called by the typed client. */
 import { render } from 'preact'
 import { App } from './app.tsx'
+import { installGuards } from './state/guards.ts'
 import { followChanges } from './state/live.ts'
 import { completeOidcLogin } from './state/oidc.ts'
 import { loadTheme } from './state/theme.ts'
 import { redeemTicket } from './state/ticket.ts'
-import { isUploading } from './state/uploads.ts'
 import './style.css'
 
 loadTheme()
-addEventListener('beforeunload', (event) => {
-  if (isUploading()) event.preventDefault()
-})
+installGuards()
 void Promise.all([completeOidcLogin(), redeemTicket()]).then(() => {
   // A link that is pasted into an open tab changes only the fragment, so the page does not load again.
   addEventListener('hashchange', () => void redeemTicket())

@@ -1,27 +1,36 @@
 import type { ComponentChildren, JSX } from 'preact'
-import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useId, useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks'
 import { plainText } from '../logic/plain-text.ts'
 import { attempt, notify } from '../state/notices.ts'
+import type { Done } from '../state/notices.ts'
+import { useBusy } from '../state/use-busy.ts'
+import { LoadingCount } from './data.tsx'
 import { Untrusted } from './untrusted.tsx'
 
-export interface DialogProps {
+/** The controls in which Enter submits the form. */
+const FIELDS = 'input:not([type=file]), select'
+
+export interface DialogProps<T> {
   readonly title: string
   /** Label of the submit button. */
   readonly action: string
   /** True if the action removes something or moves data. */
   readonly isDangerous?: boolean
   /** Called with the form data. If the promise rejects, the dialog stays open and shows the error. */
-  readonly onSubmit: (form: FormData) => Promise<unknown>
+  readonly onSubmit: (form: FormData) => Promise<T>
   /** Message for a success. Undefined for an intermediate step, after which the dialog stays open. */
-  readonly done: string | undefined
+  readonly done: Done<T>
   /** Called when the user edits the form. */
   readonly onInput?: () => void
   readonly onClose: () => void
   readonly children: ComponentChildren
 }
 
-/** A modal dialog with a form. The browser keeps the focus inside, and closes the dialog on Escape. */
-export function Dialog({
+/**
+ * A modal dialog with a form. The browser keeps the focus inside, and closes the dialog on Escape. The form cannot be
+ * submitted while a part of it is loading, nor by the Enter that follows the one that opened it or ended a step.
+ */
+export function Dialog<T>({
   title,
   action,
   isDangerous = false,
@@ -30,36 +39,49 @@ export function Dialog({
   onInput,
   onClose,
   children
-}: DialogProps): JSX.Element {
+}: DialogProps<T>): JSX.Element {
   const dialog = useModal()
+  const outcome = useRef<HTMLDivElement>(null)
+  const isEdited = useRef(false)
   const heading = useId()
   const [failure, setFailure] = useState<string>()
-  const [isBusy, setIsBusy] = useState(false)
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
-    if (isBusy || !(event.target instanceof HTMLFormElement)) return
-    const form = new FormData(event.target)
-    setIsBusy(true)
-    const reason = await attempt(() => onSubmit(form), done)
-    setIsBusy(false)
-    if (reason === undefined && done !== undefined) onClose()
+  const [isBusy, run] = useBusy()
+  const [loading, countLoading] = useReducer((count: number, change: number) => count + change, 0)
+  const submit = async (form: FormData): Promise<void> => {
+    const { failure: reason, success } = await attempt(() => onSubmit(form), done)
+    if (success !== undefined) return onClose()
     // If the user has closed the dialog while the request was running, the error becomes a notification.
-    else if (reason !== undefined && dialog.current === null) notify(reason, true)
-    else setFailure(reason)
+    if (reason !== undefined && dialog.current === null) return notify(reason, true)
+    setFailure(reason)
+    outcome.current?.focus()
   }
   return (
-    <dialog ref={dialog} aria-labelledby={heading} onClose={onClose}>
-      <form onSubmit={(event) => void submit(event)} onInput={onInput}>
+    <dialog ref={dialog} aria-labelledby={heading} onClose={() => dialog.current && onClose()}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault()
+          run(() => submit(new FormData(event.currentTarget)))
+        }}
+        onInput={() => {
+          isEdited.current = true
+          onInput?.()
+        }}
+        onKeyDown={(event) => {
+          const isImplicit =
+            event.key === 'Enter' && event.target instanceof HTMLElement && event.target.matches(FIELDS)
+          if (isImplicit && !isEdited.current) event.preventDefault()
+        }}
+      >
         <h2 id={heading}>{plainText(title, 120)}</h2>
-        {children}
-        <div role="alert" class="failure">
+        <LoadingCount.Provider value={countLoading}>{children}</LoadingCount.Provider>
+        <div ref={outcome} role="alert" class="failure" tabIndex={-1}>
           <Untrusted text={failure ?? ''} max={1000} />
         </div>
         <footer>
           <button type="button" onClick={onClose}>
             Cancel
           </button>
-          <button type="submit" class={isDangerous ? 'danger' : 'main'} aria-busy={isBusy}>
+          <button type="submit" class={isDangerous ? 'danger' : 'main'} aria-busy={isBusy} disabled={loading > 0}>
             {action}
           </button>
         </footer>
@@ -68,7 +90,7 @@ export function Dialog({
   )
 }
 
-interface DialogButtonProps extends Omit<DialogProps, 'action' | 'onClose'> {
+interface DialogButtonProps<T> extends Omit<DialogProps<T>, 'action' | 'onClose'> {
   readonly label: string
   /** Name of the item, which distinguishes the buttons of different rows for screen readers. */
   readonly subject?: string
@@ -82,13 +104,13 @@ interface DialogButtonProps extends Omit<DialogProps, 'action' | 'onClose'> {
 }
 
 /** A button that opens a dialog. */
-export function DialogButton({
+export function DialogButton<T>({
   label,
   subject,
   action = label,
   isMain = false,
   ...props
-}: DialogButtonProps): JSX.Element {
+}: DialogButtonProps<T>): JSX.Element {
   const [isOpen, setIsOpen] = useState(false)
   return (
     <>

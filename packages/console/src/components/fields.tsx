@@ -5,10 +5,10 @@ import { plainText } from '../logic/plain-text.ts'
 
 const FORMAT_HINTS = {
   duration: 'Enter a duration with a unit, such as 30m, 12h or 90d.',
-  size: 'Enter a size, such as 500MB or 2TiB.'
+  size: 'Enter a size with a unit, such as 500MB or 2TiB.'
 }
 
-const PARSERS = { duration: parseDuration, size: parseByteSize }
+const PARSERS = { duration: parseDuration, size: parseSizeWithUnit }
 
 interface FieldProps {
   readonly label: string
@@ -72,6 +72,12 @@ export function Field({
   )
 }
 
+/** A bare number means bytes, which is rarely what a person wants. */
+function parseSizeWithUnit(text: string): number {
+  if (Number(text) > 0) throw new Error('the size has no unit')
+  return parseByteSize(text)
+}
+
 function validate(input: HTMLInputElement, format: keyof typeof PARSERS): void {
   try {
     if (input.value.trim() !== '') PARSERS[format](input.value.trim())
@@ -126,15 +132,18 @@ export function choicesOf(values: readonly string[], emptyLabel?: string): Choic
 export function Checkbox({
   label,
   name,
-  isChecked = false
+  isChecked = false,
+  isRequired = false
 }: {
   label: string
   name: string
   isChecked?: boolean
+  /** True for a confirmation, without which the form cannot be submitted. */
+  isRequired?: boolean
 }): JSX.Element {
   return (
     <label class="choice">
-      <input type="checkbox" name={name} defaultChecked={isChecked} />
+      <input type="checkbox" name={name} defaultChecked={isChecked} required={isRequired} />
       {label}
     </label>
   )

@@ -1,5 +1,7 @@
 import type { LucideIcon } from 'lucide-preact'
 import type { ComponentChildren, JSX } from 'preact'
+import { plainText } from '../logic/plain-text.ts'
+import type { Selection } from '../state/selection.ts'
 import { Untrusted } from './untrusted.tsx'
 
 interface HeadingProps {
@@ -65,15 +67,22 @@ export interface TableProps<T> {
   readonly columns: readonly Column<T>[]
   /** Buttons at the end of a row. */
   readonly actions?: ((row: T) => ComponentChildren) | false
+  /** Adds a checkbox to each row. `labelOf` names the row for screen readers. */
+  readonly selecting?: { readonly selection: Selection<T>; readonly labelOf: (row: T) => string } | undefined
 }
 
 /** A table whose rows become labeled lists on a phone. */
-export function Table<T>({ rows, keyOf, columns, actions }: TableProps<T>): JSX.Element {
+export function Table<T>({ rows, keyOf, columns, actions, selecting }: TableProps<T>): JSX.Element {
   const shown = columns.filter((column) => column !== false)
   return (
     <table class="wide" data-rows>
       <thead>
         <tr>
+          {selecting && (
+            <th class="select">
+              <SelectBox selection={selecting.selection} rows={rows} label="all rows on this page" />
+            </th>
+          )}
           {shown.map(([label, , className]) => (
             <th key={label} class={className}>
               {label}
@@ -89,6 +98,11 @@ export function Table<T>({ rows, keyOf, columns, actions }: TableProps<T>): JSX.
       <tbody>
         {rows.map((row) => (
           <tr key={keyOf(row)}>
+            {selecting && (
+              <td class="select">
+                <SelectBox selection={selecting.selection} rows={[row]} label={selecting.labelOf(row)} />
+              </td>
+            )}
             {shown.map(([label, cell, className]) => (
               <td key={label} data-label={label} class={className}>
                 {cell(row)}
@@ -99,6 +113,26 @@ export function Table<T>({ rows, keyOf, columns, actions }: TableProps<T>): JSX.
         ))}
       </tbody>
     </table>
+  )
+}
+
+/** A checkbox that selects rows. */
+export function SelectBox<T>({
+  selection,
+  rows,
+  label
+}: {
+  selection: Selection<T>
+  rows: readonly T[]
+  label: string
+}): JSX.Element {
+  return (
+    <input
+      type="checkbox"
+      aria-label={`Select ${plainText(label, 80)}`}
+      checked={rows.every(selection.has)}
+      onChange={({ currentTarget }) => selection.set(rows, currentTarget.checked)}
+    />
   )
 }
 

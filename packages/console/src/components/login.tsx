@@ -6,6 +6,7 @@ import { formText } from '../logic/form-text.ts'
 import { messageOf } from '../logic/message.ts'
 import { client, logIn, logOut } from '../state/api.ts'
 import { loginFailure, startOidcLogin } from '../state/oidc.ts'
+import { useBusy } from '../state/use-busy.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { Untrusted } from './untrusted.tsx'
 
@@ -47,26 +48,28 @@ function CommandHint(): JSX.Element {
 
 function LoginForm(): JSX.Element {
   const { value: providers = [] } = useLoaded((signal) => client.value.access.oidcProviders({ signal }), [])
-  const attempt = (login: Promise<void>, hasPassword = false): void => {
-    loginFailure.value = ''
-    login.catch((error: unknown) => {
-      const isWrongPassword = hasPassword && hasCode(error, 'ERR_UNAUTHORIZED')
-      loginFailure.value = isWrongPassword ? 'Incorrect username or password.' : messageOf(error)
+  const [isBusy, run] = useBusy()
+  const attempt = (login: () => Promise<void>, hasPassword = false): void =>
+    run(() => {
+      loginFailure.value = ''
+      return login().catch((error: unknown) => {
+        const isWrongPassword = hasPassword && hasCode(error, 'ERR_UNAUTHORIZED')
+        loginFailure.value = isWrongPassword ? 'Incorrect username or password.' : messageOf(error)
+      })
     })
-  }
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const form = new FormData(event.target)
     const secret = formText(form, 'password')
     // The peer explains why it refuses a token.
-    attempt(logIn(formText(form, 'username'), secret), !secret.trim().startsWith(TOKEN_PREFIX))
+    attempt(() => logIn(formText(form, 'username'), secret), !secret.trim().startsWith(TOKEN_PREFIX))
   }
   return (
     <form class="login" onSubmit={submit}>
       {providers.map(({ issuer }) => (
         <p key={issuer}>
-          <button type="button" onClick={() => attempt(startOidcLogin(issuer))}>
+          <button type="button" onClick={() => attempt(() => startOidcLogin(issuer))}>
             Continue with {issuer.replace(/^\w+:\/\//, '')}
           </button>
         </p>
@@ -82,7 +85,7 @@ function LoginForm(): JSX.Element {
       <p role="alert" class="failure">
         <Untrusted text={loginFailure.value} max={500} />
       </p>
-      <button type="submit" class="main">
+      <button type="submit" class="main" aria-busy={isBusy}>
         Log in
       </button>
     </form>

@@ -1,4 +1,5 @@
 import type { Alias, AliasVersion, Time, WhoAmI } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
 
 /** The caller's level of access to an alias. The caller's token can restrict it further. */
 type AliasAccess = 'own' | 'write' | 'read'
@@ -23,6 +24,25 @@ export function utcTime(time: Time): string {
 export interface NamedVersion {
   readonly alias: Alias
   readonly version: AliasVersion
+}
+
+/** Returns the aliases that have a live version with a matching root, each with the newest such version. */
+export function versionsWith(aliases: readonly Alias[], matches: (cid: CID) => boolean): NamedVersion[] {
+  return aliases.flatMap((alias) => {
+    const version = alias.versions.find(({ state, cid }) => state !== 'failed' && matches(cid))
+    return version === undefined ? [] : [{ alias, version }]
+  })
+}
+
+/** The message for a deployment. Content that the alias has already adds no version. */
+export function deployedText(
+  before: Alias | undefined,
+  cid: CID | undefined,
+  added = 'Version added. The alias switches when the content is replicated.'
+): string {
+  return before && newestVersion(before)?.cid.equals(cid)
+    ? `The alias ${before.name} already has this content, so no version was added.`
+    : added
 }
 
 /**

@@ -1,5 +1,6 @@
 import { fileEntries } from '@ipfs-cluster/client'
 import type { AddEntry } from '@ipfs-cluster/client'
+import { counted } from './format.ts'
 
 /** A file or directory that was chosen to be added. */
 export interface UploadSource {
@@ -45,11 +46,11 @@ export async function sourcesOfDrop(data: DataTransfer): Promise<readonly Upload
 /** Yields the files below an entry with their paths. For an empty directory, yields only the path. */
 async function* filesBelow(entry: FileSystemEntry): AsyncGenerator<{ path: string; file?: File }, void, void> {
   const path = entry.fullPath.replace(/^\//, '')
-  if (entry instanceof FileSystemFileEntry) {
+  if (isFile(entry)) {
     yield { path, file: await new Promise<File>((resolve, reject) => entry.file(resolve, reject)) }
     return
   }
-  if (!(entry instanceof FileSystemDirectoryEntry)) return
+  if (!isDirectory(entry)) return
   const reader = entry.createReader()
   let isEmpty = true
   for (;;) {
@@ -60,4 +61,42 @@ async function* filesBelow(entry: FileSystemEntry): AsyncGenerator<{ path: strin
     for (const child of batch) yield* filesBelow(child)
   }
   if (isEmpty) yield { path }
+}
+
+/** Chromium has no global classes for the entries, so `instanceof` would throw. */
+function isFile(entry: FileSystemEntry): entry is FileSystemFileEntry {
+  return entry.isFile
+}
+
+function isDirectory(entry: FileSystemEntry): entry is FileSystemDirectoryEntry {
+  return entry.isDirectory
+}
+
+/** Returns the source if it is the only one, and a directory. */
+export function onlyDirectory([first, ...others]: readonly UploadSource[]): UploadSource | undefined {
+  const hasDirectory = first?.entries.some(({ type, name }) => type === 'directory' || name.includes('/'))
+  return hasDirectory === true && others.length === 0 ? first : undefined
+}
+
+/**
+ * Puts sources into one directory, so that they arrive entirely or not at all.
+ *
+ * @throws Error if two have the same name
+ */
+export function bundle(sources: readonly UploadSource[]): UploadSource {
+  const names = sources.map(({ name }) => name)
+  const repeated = [...Map.groupBy(names, (name) => name)].find(([, { length }]) => length > 1)
+  if (repeated !== undefined) throw new Error(`Two files are named “${repeated[0]}”. Choose only one of them.`)
+  const [first = '', ...others] = names
+  return {
+    name: others.length === 0 ? first : `${first} and ${counted(others.length, 'other')}`,
+    size: sources.reduce((sum, { size }) => sum + size, 0),
+    entries: sources.flatMap(({ entries }) => entries.map((entry) => ({ ...entry, name: `files/${entry.name}` })))
+  }
+}
+
+/** Returns the only source, or else their {@link bundle}. */
+export function asOne(sources: readonly UploadSource[]): UploadSource {
+  const [first] = sources
+  return first !== undefined && sources.length === 1 ? first : bundle(sources)
 }

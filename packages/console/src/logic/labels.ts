@@ -22,8 +22,5 @@ export const REDUNDANCY_LABELS = {
   max: 'Erasure coding, survives 4 failures'
 }
 
-/** The fields for the replication factors of existing pins. */
+/** The fields for the replication factors. */
 export const FACTOR_LABELS = { min: 'Minimum replicas', max: 'Maximum replicas' } as const
-
-/** The field that sets both replication factors of new content. */
-export const REPLICAS_LABELS = { min: 'Number of replicas', max: 'Number of replicas' } as const

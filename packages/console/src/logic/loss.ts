@@ -9,6 +9,22 @@ export interface Loss {
   readonly blockedWrites: readonly string[]
 }
 
+export const UNKNOWN_LOSS: Loss = { tone: 'unknown', text: 'unknown', blockedWrites: [] }
+
+/** Describes the pins that may depend on a peer that is not up. A simulated loss of that peer would change nothing. */
+export function lossWhileDown(now: Safety): Loss {
+  const effect = (tone: Loss['tone'], text: string): Loss => ({ tone, text, blockedWrites: now.blockedWrites ?? [] })
+  if (now.unavailable > 0) {
+    const pins = counted(now.unavailable, 'pin is', 'pins are')
+    return effect('bad', `${pins} unavailable. If this peer has the only replica, no drain can copy it: start the peer`)
+  }
+  if (now.possiblyUnavailable > 0 || now.erasure === undefined || (now.outdated ?? now.damaged) !== undefined)
+    return effect('unknown', 'unknown. The peer may have the only replica of a pin')
+  if (now.underReplicated > 0)
+    return effect('warn', `${counted(now.underReplicated, 'pin is', 'pins are')} under-replicated`)
+  return effect('good', 'no pins at risk')
+}
+
 /** Describes what gets worse without a peer, so that existing problems are not attributed to it. */
 export function lossOf(now: Safety, without: Safety): Loss {
   const lost = without.unavailable - without.alreadyUnavailable

@@ -65,9 +65,10 @@ export function bulkChangesOf(read: (field: string) => string): PinChanges {
 }
 
 /** @throws Error for 0, which the API reads as the default of the cluster, and so can mean every peer */
-function readFactor(text: string, label: string): number {
+export function readFactor(text: string, label: string): number {
   const factor = Number(text)
-  if (factor === 0) throw new Error(`“${label}” is 0. Use 1 or more, or -1 for every peer.`)
+  if (!Number.isSafeInteger(factor)) throw new Error(`“${label}” is not a whole number.`)
+  if (factor === 0) throw new Error(`“${label}” is ${text.trim() || 'empty'}. Use 1 or more, or -1 for every peer.`)
   return factor
 }
 

@@ -1,5 +1,7 @@
 import { formatGoDuration, parseDuration, REDUNDANCIES } from '@ipfs-cluster/api'
 import type { Policy } from '@ipfs-cluster/api'
+import { FACTOR_LABELS } from './labels.ts'
+import { readFactor } from './pin-form.ts'
 
 /** Reads the text of a field. An absent or unchecked field is empty. */
 type ReadField = (name: string) => string
@@ -26,15 +28,16 @@ export function formOfPolicy(policy: Policy): Readonly<Record<string, string>> {
 /**
  * The inverse of {@link formOfPolicy}. Incomplete settings are kept, so that the peer reports them.
  *
- * @throws Error for a malformed duration or tag line
+ * @throws Error for a malformed number of replicas, duration or tag line
  */
 export function policyOfForm(read: ReadField): Policy {
   const text: ReadField = (name) => read(name).trim()
   const has = (...names: string[]): boolean => names.some((name) => text(name) !== '')
+  const factor = (name: 'min' | 'max'): number => readFactor(text(name), FACTOR_LABELS[name])
   const redundancy = REDUNDANCIES.filter((level) => level !== 'none').find((level) => level === text('redundancy'))
   return {
     name: text('name'),
-    ...(redundancy ? { redundancy } : { replicas: { min: Number(text('min')), max: Number(text('max')) } }),
+    ...(redundancy ? { redundancy } : { replicas: { min: factor('min'), max: factor('max') } }),
     ...(has('require') && { require: readTagLines(text('require')) }),
     ...(has('forbid') && { forbid: readTagLines(text('forbid')) }),
     ...(has('spreadTag', 'spreadAtLeast') && {

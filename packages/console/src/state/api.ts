@@ -8,11 +8,11 @@ import type { ReadonlySignal } from '@preact/signals'
 import { compareClocks } from './clock.ts'
 import { onNoResponse, onResponse, silentSince } from './contact.ts'
 
-/** Milliseconds until a login expires. */
-const LOGIN_TIME = 12 * 3_600_000
-
-/** The request timeout in milliseconds, which detects a peer that hangs. A search may scan millions of pins. */
+/** The request timeout in milliseconds. A search may scan millions of pins. */
 const TIMEOUT = 60_000
+
+/** The timeout of the request for the caller, which needs no other peer, and so detects a peer that hangs. */
+const CALLER_TIMEOUT = 10_000
 
 /** Milliseconds between two attempts to reach a peer that is down. */
 const RETRY_DELAY = 1_000
@@ -69,13 +69,13 @@ export function openClient(fetch: typeof globalThis.fetch, timeout: number): Clu
 /** Loads the current role and usage of the caller. */
 export async function loadCaller(signal: AbortSignal): Promise<void> {
   const used = client.value
-  const loaded = await used.access.whoami({ signal })
+  const loaded = await used.access.whoami({ signal: AbortSignal.any([signal, AbortSignal.timeout(CALLER_TIMEOUT)]) })
   if (used === client.value) identity.value = loaded
 }
 
 /** Exchanges a password or the token of a user for a session token, so that the browser stores neither. */
 export async function logIn(username: string, password: string): Promise<void> {
-  await startSession(await clientFor(username, password).token({ for: LOGIN_TIME }))
+  await startSession(await clientFor(username, password).access.startSession())
 }
 
 /**
@@ -98,13 +98,13 @@ export async function startSession(issued: string): Promise<void> {
   setSession(issued, loaded)
 }
 
-/** Ends the session in this tab, and then revokes its token. A session from a password has no revocable token. */
+/** Ends the session in this tab, and then revokes its token. */
 export async function logOut(): Promise<void> {
   const { access } = client.value
-  const id = isRefused.value ? undefined : identity.value?.token?.id
+  const isValid = !isRefused.value
   sessionStorage.removeItem(STORED_TOKEN)
   setSession('', undefined)
-  if (id !== undefined) await access.revokeToken(id)
+  if (isValid) await access.endSession()
 }
 
 function setSession(issued: string, loaded: WhoAmI | undefined): void {

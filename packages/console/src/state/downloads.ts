@@ -14,7 +14,9 @@ export function download(path: string, filename: string, isDirectory: boolean): 
   // The browser would resolve `..` to another route, so such a path is refused.
   if (names.includes('..')) return notify('Cannot download this path, because it contains "..".', true)
   const query = new URLSearchParams(
-    isDirectory ? { format: 'tar', filename: `${filename}.tar` } : { download: 'true', filename }
+    isDirectory
+      ? { format: 'tar', filename: `${filename}.tar`, 'tar-root': filename.replace(/[/\\\0]|^\.+$/g, '_') }
+      : { download: 'true', filename }
   )
   const target = `content/${names.map(encodeURIComponent).join('/')}?${query.toString()}`
   const token = sessionToken.value

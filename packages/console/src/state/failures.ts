@@ -9,12 +9,19 @@ const FAILED = TrackerStatusBits.pin_error | TrackerStatusBits.unpin_error | Tra
 export const MAX_FAILURES = 500
 
 /** Loads the pins that have failed on some peer. Each status lists only the peers that failed. */
-export function loadFailures(signal: AbortSignal, count: number = MAX_FAILURES): Promise<readonly GlobalPinInfo[]> {
-  return take(withoutAcceptedLosses(client.value.statusAll(FAILED, { signal })), count)
+export function loadFailures(
+  signal: AbortSignal,
+  count: number = MAX_FAILURES,
+  isWanted: (pin: GlobalPinInfo) => boolean = () => true
+): Promise<readonly GlobalPinInfo[]> {
+  async function* failures(): AsyncGenerator<GlobalPinInfo> {
+    for await (const pin of client.value.statusAll(FAILED, { signal }))
+      if (!isAcceptedLoss(pin) && isWanted(pin)) yield pin
+  }
+  return take(failures(), count)
 }
 
 /** An accepted loss raises no alarm, and a retry cannot change it. */
-async function* withoutAcceptedLosses(pins: AsyncIterable<GlobalPinInfo>): AsyncGenerator<GlobalPinInfo> {
-  for await (const pin of pins)
-    if (!Object.values(pin.peerMap).every((each) => isHeld(each, { toleratesLoss: true }))) yield pin
+function isAcceptedLoss({ peerMap }: GlobalPinInfo): boolean {
+  return Object.values(peerMap).every((each) => isHeld(each, { toleratesLoss: true }))
 }

@@ -12,7 +12,7 @@ export function useGatewayUrl(): string | undefined {
   const { value: settings = [] } = useLoaded(
     async (signal) => (chosen === '' && can('admin:read') ? client.value.config({ signal }) : []),
     [client.value],
-    { isRenewed: false }
+    { pause: Infinity }
   )
   const address = settings.find(({ key }) => key === 'ipfs_node.gateway_multiaddress')?.value
   return /^https?:\/\/./.test(chosen) ? chosen.replace(/\/+$/, '') : gatewayUrlOf(location.hostname, address)

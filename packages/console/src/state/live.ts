@@ -9,19 +9,38 @@ const PACE = 2_000
 /** Milliseconds between two reloads without events. Changes of free space and progress cause no events. */
 const POLL_INTERVAL = 10_000
 
-/** Milliseconds until a broken event stream is opened again. */
-const RETRY_DELAY = 5_000
+/** Milliseconds until a broken stream is opened again. */
+const RETRY_DELAY = 3_000
 
-const counter = signal(0)
+const latest = signal({ isUrgent: false })
 
 /**
- * A counter that increases when data may have changed: after events, after actions of the user, and every few seconds.
+ * Changes when data may have changed: after events, after actions of the user, and every few seconds. An urgent refresh
+ * also reloads the data that is expensive to load.
  */
-export const refreshes: ReadonlySignal<number> = counter
+export const refreshes: ReadonlySignal<{ readonly isUrgent: boolean }> = latest
 
 /** Reloads the displayed data. */
-export function refresh(): void {
-  counter.value++
+export function refresh(isUrgent = true): void {
+  latest.value = { isUrgent }
+}
+
+/**
+ * Reads an endless stream, and opens it again whenever it ends.
+ *
+ * @param onEnd - called with the error, or with undefined if the peer has closed the stream
+ */
+export async function keepOpen(
+  read: () => Promise<void>,
+  onEnd: (error: unknown) => void,
+  signal: AbortSignal
+): Promise<void> {
+  while (!signal.aborted) {
+    const error = await read().catch((cause: unknown) => cause)
+    if (signal.aborted) return
+    onEnd(error)
+    await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY))
+  }
 }
 
 /**
@@ -49,22 +68,18 @@ export function followChanges(): void {
   const refreshSoon = (): void => {
     timer ??= setTimeout(() => {
       timer = undefined
-      refresh()
+      refresh(false)
     }, PACE)
   }
-  const follow = async (signal: AbortSignal): Promise<void> => {
-    while (!signal.aborted) {
-      try {
-        for await (const { id } of client.value.events({ types: EVENTS, signal, lastEventId })) {
-          lastEventId = id
-          refreshSoon()
-        }
-      } catch {
-        // The reload makes the screens show the error.
-        if (!signal.aborted) refresh()
+  const follow = (signal: AbortSignal): Promise<void> => {
+    const read = async (): Promise<void> => {
+      for await (const { id } of client.value.events({ types: EVENTS, signal, lastEventId })) {
+        lastEventId = id
+        refreshSoon()
       }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY))
     }
+    // The reload makes the screens show the error.
+    return keepOpen(read, () => refresh(false), signal)
   }
   const update = (): void => {
     const isActive = document.visibilityState === 'visible' && !needsLogin.value
@@ -73,15 +88,15 @@ export function followChanges(): void {
     abort = isActive ? new AbortController() : undefined
     if (abort === undefined) return
     // The refresh is deferred, because after a login the screen of the previous user must be removed first.
-    setTimeout(refresh)
+    setTimeout(() => refresh())
     void follow(abort.signal)
   }
   document.addEventListener('visibilitychange', update)
   needsLogin.subscribe(update)
   let wasSilent = false
   silentSince.subscribe((since) => {
-    if (wasSilent && since === undefined) refreshSoon()
+    if (wasSilent && since === undefined) setTimeout(() => refresh())
     wasSilent = since !== undefined
   })
-  setInterval(() => abort && refresh(), POLL_INTERVAL)
+  setInterval(() => abort && refresh(false), POLL_INTERVAL)
 }

@@ -1,5 +1,6 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
+import { versionsWith } from '../logic/aliases.ts'
 import type { NamedVersion } from '../logic/aliases.ts'
 import { can, client } from './api.ts'
 import { useLoaded } from './use-loaded.ts'
@@ -11,12 +12,7 @@ import { useLoaded } from './use-loaded.ts'
 export function useVersions(pins: readonly { readonly cid: CID }[]): (cid: CID) => NamedVersion[] {
   const { value: aliases = [] } = useLoaded(
     async (signal) => (pins.length > 0 && can('aliases:read') ? client.value.aliases.list({ signal }) : []),
-    [client.value, pins.map(({ cid }) => cidToText(cid)).join()],
-    { isRenewed: false }
+    [client.value, pins.map(({ cid }) => cidToText(cid)).join()]
   )
-  return (cid) =>
-    aliases.flatMap((alias) => {
-      const version = alias.versions.find((each) => each.state !== 'failed' && each.cid.equals(cid))
-      return version === undefined ? [] : [{ alias, version }]
-    })
+  return (cid) => versionsWith(aliases, (each) => each.equals(cid))
 }

@@ -3,11 +3,11 @@ import type { Policy, PolicyInfo } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import { ShieldCheck } from 'lucide-preact'
 import type { JSX } from 'preact'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, Field, Select } from '../../components/fields.tsx'
 import { Heading, Notes } from '../../components/layout.tsx'
-import { ListCard } from '../../components/list-card.tsx'
+import { ListCard } from '../../components/lists/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { counted, formatBytes, formatCount } from '../../logic/format.ts'
@@ -44,7 +44,8 @@ export function PoliciesScreen(): JSX.Element {
         of={loaded}
         icon={ShieldCheck}
         empty="There are no policies. Add one to keep replicas in a region, or to spread them across sites."
-        command="policy ls"
+        name="policies"
+        textOf={({ policy }) => policy.name}
         keyOf={({ policy }) => policy.name}
         columns={[
           ['Name', (info) => <PolicyName info={info} />, 'name'],
@@ -116,7 +117,8 @@ function PolicyActions({
   info: {
     policy: { name },
     version,
-    isDefault
+    isDefault,
+    problems
   },
   onEdit
 }: {
@@ -137,6 +139,16 @@ function PolicyActions({
         onSubmit={() => client.value.policies.setDefault(isDefault ? '' : name)}
       >
         <p>The default policy applies to new pins that specify neither a policy nor a number of replicas.</p>
+        {!isDefault && problems.length > 0 && (
+          <>
+            <Notes lines={problems} />
+            <Checkbox
+              label="Make it the default, although new pins fail until it can be satisfied"
+              name="force"
+              isRequired
+            />
+          </>
+        )}
       </DialogButton>
       <DialogButton
         label="Remove"
@@ -273,11 +285,8 @@ function PolicyFields({ form }: { form: Readonly<Record<string, string>> }): JSX
 
 function DryRun({ result: { peers, problems, warnings, plan } }: { result: PolicyInfo }): JSX.Element {
   const { moves = [], blocked = 0, excluded = [], size, isComplete = true } = plan ?? {}
-  const element = useRef<HTMLDivElement>(null)
-  // Without moving the focus, a second Enter would apply the policy before the user has read the result.
-  useLayoutEffect(() => element.current?.focus(), [])
   return (
-    <div ref={element} class="outcome" tabIndex={-1}>
+    <div class="outcome">
       <State tone={problems.length > 0 || blocked > 0 ? 'bad' : 'good'}>
         Dry run: {counted(peers, 'peer is', 'peers are')} eligible.
       </State>

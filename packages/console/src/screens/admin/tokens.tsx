@@ -8,12 +8,14 @@ import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Field, Select } from '../../components/fields.tsx'
 import { Identifier } from '../../components/identifier.tsx'
 import { Heading } from '../../components/layout.tsx'
-import { ListCard } from '../../components/list-card.tsx'
+import { removal } from '../../components/lists/bulk-bar.tsx'
+import { ListCard } from '../../components/lists/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { Usage } from '../../components/usage.tsx'
 import { formText, wordsOf } from '../../logic/form-text.ts'
-import { formatTime } from '../../logic/format.ts'
+import { counted, formatTime } from '../../logic/format.ts'
+import { newestFirst } from '../../logic/newest-first.ts'
 import { take } from '../../logic/take.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { caller, can, client, clientFor, isLoggedIn, isRefusal } from '../../state/api.ts'
@@ -26,6 +28,13 @@ const SCOPE_MEANINGS = {
   'add-only': 'uploads only',
   deploy: 'uploads and aliases'
 }
+
+const REVOKE = removal<TokenInfo>(
+  'Revoke',
+  'The tokens and their sessions stop working on all peers, even your own session. This cannot be undone.',
+  ({ id }) => client.value.access.revokeToken(id),
+  (count) => `${counted(count, 'token')} revoked.`
+)
 
 /** Lists the caller's tokens, or the tokens of all users for an administrator. */
 export function Tokens(): JSX.Element {
@@ -49,14 +58,22 @@ export function Tokens(): JSX.Element {
         of={loaded}
         icon={KeyRound}
         empty="There are no tokens. Each token belongs to a user."
-        command="token ls"
+        name="tokens"
+        textOf={({ name, user, id, scope }) => [name, user, id, scope].join(' ')}
+        bulk={
+          can('account:write') && {
+            noun: ['token'],
+            labelOf: ({ name, user, id }) => `${name || id} of ${user}`,
+            actions: [REVOKE]
+          }
+        }
         keyOf={({ id }) => id}
         columns={[
           ['Name', ({ name }) => <Untrusted text={name || 'unnamed'} max={60} />, 'name'],
           can('admin:read') && ['User', ({ user }) => user],
           ['Scope', ({ scope }) => <span class="badge">{scope}</span>],
           ['State', (token) => <TokenState token={token} />],
-          ['Added', ({ created }) => ageInCluster(created.toMilliseconds())],
+          ['Created', ({ created }) => ageInCluster(created.toMilliseconds())],
           ['Expires', ({ expires }) => (expires.isZero ? 'never' : formatTime(expires.toMilliseconds()))],
           ['ID', ({ id }) => <Identifier text={id} />]
         ]}
@@ -67,7 +84,7 @@ export function Tokens(): JSX.Element {
 }
 
 function activeFirst(tokens: readonly TokenInfo[]): TokenInfo[] {
-  return tokens.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a)))
+  return newestFirst(tokens, ({ created }) => created).sort((a, b) => Number(isActive(b)) - Number(isActive(a)))
 }
 
 function isActive({ revoked, expires }: TokenInfo): boolean {
@@ -164,8 +181,8 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
 /** Edits the age recipients of a user, to which others encrypt content. */
 export function PublicKeysButton({ user }: { user: string }): JSX.Element {
   const save = async (form: FormData): Promise<void> => {
-    // Until the keys are loaded, an empty form would delete them.
-    if (!form.has('keys')) throw new Error('Loading…')
+    // If the keys could not be loaded, the empty form would delete them.
+    if (!form.has('keys')) throw new Error('The current keys are not loaded yet. Try again when they appear.')
     await client.value.access.setPublicKeys(user, wordsOf(formText(form, 'keys')))
   }
   return (
@@ -184,7 +201,7 @@ export function PublicKeysButton({ user }: { user: string }): JSX.Element {
 
 function KeysField({ user }: { user: string }): JSX.Element {
   const loaded = useLoaded((signal) => client.value.access.publicKeys(user, { signal }), [client.value, user], {
-    isRenewed: false
+    pause: Infinity
   })
   return (
     <Data of={loaded}>

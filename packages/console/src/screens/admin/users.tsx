@@ -3,14 +3,17 @@ import type { UserInfo, UserSettings } from '@ipfs-cluster/api'
 import { UsersIcon } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { Data } from '../../components/data.tsx'
 import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, choicesOf, Field, Select } from '../../components/fields.tsx'
 import { Heading } from '../../components/layout.tsx'
-import { ListCard } from '../../components/list-card.tsx'
+import { Names } from '../../components/lists/bulk-bar.tsx'
+import { ListCard } from '../../components/lists/list-card.tsx'
 import { State } from '../../components/state.tsx'
-import { Quota } from '../../components/usage.tsx'
+import { chargedUsage, Quota } from '../../components/usage.tsx'
 import { formText, wordsOf } from '../../logic/form-text.ts'
 import { counted, formatBytes, formatCount } from '../../logic/format.ts'
+import { newestFirst } from '../../logic/newest-first.ts'
 import { take } from '../../logic/take.ts'
 import { can, client } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
@@ -41,7 +44,10 @@ export function UsersScreen(): JSX.Element {
 }
 
 function Users(): JSX.Element {
-  const loaded = useLoaded((signal) => take(client.value.access.users({ signal })), [client.value])
+  const loaded = useLoaded(
+    async (signal) => newestFirst(await take(client.value.access.users({ signal })), ({ created }) => created),
+    [client.value]
+  )
   const create = (form: FormData): Promise<unknown> =>
     client.value.access.addUser(formText(form, 'name').trim(), settingsOf(form))
   const quota = (user: UserInfo, used: number, max: number, format: (value: number) => string): JSX.Element | string =>
@@ -67,7 +73,8 @@ function Users(): JSX.Element {
         of={loaded}
         icon={UsersIcon}
         empty="There are no users. Add one for each person or program that needs its own pins, quota or role."
-        command="user ls"
+        name="users"
+        textOf={({ name, role, policy }) => [name, role, policy].join(' ')}
         keyOf={({ name }) => name}
         columns={[
           [
@@ -76,8 +83,8 @@ function Users(): JSX.Element {
             'name'
           ],
           ['Role', ({ role }) => <span class="badge">{role}</span>],
-          ['Storage', (user) => quota(user, user.usage.bytes, user.maxBytes, formatBytes)],
-          ['Pins', (user) => quota(user, user.usage.pins, user.maxPins, formatCount)],
+          ['Storage', (user) => quota(user, chargedUsage(user).bytes, user.maxBytes, formatBytes)],
+          ['Pins', (user) => quota(user, chargedUsage(user).pins, user.maxPins, formatCount)],
           ['Policy', ({ policy }) => policy || '–']
         ]}
         actions={can('admin:write') && ((user) => <UserActions user={user} />)}
@@ -108,12 +115,32 @@ function UserActions({ user }: { user: UserInfo }): JSX.Element {
           <p>Peers that the user has invited stay trusted. The page of each peer shows who invited it.</p>
         )}
         <Checkbox label={`Also unpin the content of the user (${counted(user.usage.pins, 'pin')})`} name="unpin" />
+        <UserAliases user={name} />
         <Checkbox
           label="Also revoke the tokens, public keys and webhooks that the user has created for others"
           name="revoke"
         />
       </DialogButton>
     </>
+  )
+}
+
+function UserAliases({ user }: { user: string }): JSX.Element {
+  const loaded = useLoaded((signal) => client.value.aliases.list({ signal }), [client.value])
+  return (
+    <Data of={loaded}>
+      {(aliases) => {
+        const names = aliases.map(({ name }) => name).filter((name) => name.startsWith(`${user}:`))
+        return (
+          names.length > 0 && (
+            <div class="outcome">
+              Unpinning takes these aliases offline:
+              <Names label="Aliases" names={names} />
+            </div>
+          )
+        )
+      }}
+    </Data>
   )
 }
 

@@ -3,23 +3,39 @@ import type { WebhookInfo } from '@ipfs-cluster/api'
 import { WebhookIcon } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { ActionButton } from '../../components/action-button.tsx'
+import { SilentPeers } from '../../components/contact.tsx'
 import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Checkbox, Field } from '../../components/fields.tsx'
 import { Heading, Notes } from '../../components/layout.tsx'
-import { ListCard } from '../../components/list-card.tsx'
+import { removal } from '../../components/lists/bulk-bar.tsx'
+import { ListCard } from '../../components/lists/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { formText } from '../../logic/form-text.ts'
-import { formatCount } from '../../logic/format.ts'
+import { counted, formatCount } from '../../logic/format.ts'
+import { newestFirst } from '../../logic/newest-first.ts'
 import { can, client } from '../../state/api.ts'
-import { perform } from '../../state/notices.ts'
+import { useSilentPeers } from '../../state/names.ts'
+import { notify } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
 const TONES: Readonly<Record<string, Tone>> = { ok: 'good', failing: 'bad', dropped: 'warn' }
 
+const REMOVE = removal<WebhookInfo>(
+  'Remove',
+  'Their pending events are discarded.',
+  ({ id }) => client.value.webhooks.remove(id),
+  (count) => `${counted(count, 'webhook')} removed.`
+)
+
 /** Webhooks with the state of their deliveries. */
 export function Webhooks(): JSX.Element {
-  const loaded = useLoaded((signal) => client.value.webhooks.list({ signal }), [client.value])
+  const loaded = useLoaded(
+    async (signal) => newestFirst(await client.value.webhooks.list({ signal }), ({ created }) => created),
+    [client.value]
+  )
+  const silent = useSilentPeers()
   const [secret, setSecret] = useState<string>()
   const create = async (form: FormData): Promise<void> => {
     const events = WEBHOOK_EVENTS.filter((type) => form.has(type))
@@ -68,7 +84,9 @@ export function Webhooks(): JSX.Element {
         of={loaded}
         icon={WebhookIcon}
         empty="There are no webhooks. Add one to be notified when a pin completes or a health check fails."
-        command="webhook ls"
+        name="webhooks"
+        textOf={({ id, name, url }) => [id, name, url].join(' ')}
+        bulk={can('admin:write') && { noun: ['webhook'], labelOf: ({ id, name }) => name || id, actions: [REMOVE] }}
         keyOf={({ id }) => id}
         columns={[
           [
@@ -95,25 +113,22 @@ export function Webhooks(): JSX.Element {
           ['Dropped', (webhook) => total(webhook, 'dropped'), 'number']
         ]}
         actions={can('admin:write') && ((webhook) => <WebhookActions webhook={webhook} />)}
-      />
+      >
+        <SilentPeers peers={loaded.value?.length ? silent : []} lack="deliveries" />
+      </ListCard>
     </>
   )
 }
 
 function WebhookActions({ webhook: { id, name } }: { webhook: WebhookInfo }): JSX.Element {
   const test = async (): Promise<void> => {
+    notify('Sending a test event. A receiver that does not respond takes up to 15 seconds.')
     const { delivered, error } = await client.value.webhooks.test(id)
     if (!delivered) throw new Error(`The test event was not delivered: ${error}`)
   }
   return (
     <>
-      <button
-        type="button"
-        aria-label={`Send test ${name || id}`}
-        onClick={() => void perform(test, 'The receiver accepted the test event.')}
-      >
-        Send test
-      </button>
+      <ActionButton label="Send test" subject={name || id} action={test} done="The receiver accepted the test event." />
       <DialogButton
         label="Remove"
         subject={name || id}

@@ -33,9 +33,7 @@ export function AffectedPins({ overview: { pins, erasure, failedPins = 0 } }: { 
 
 interface LackingReplicasProps {
   readonly state: ReplicationState
-  /**
-   * The number of pins in this state. Listing them reads the pinset, so the list reloads only when this number changes.
-   */
+  /** The number of pins in this state. A change reloads the list at once. */
   readonly count: number
   readonly title: string
 }
@@ -43,8 +41,7 @@ interface LackingReplicasProps {
 function LackingReplicas({ state, count, title }: LackingReplicasProps): JSX.Element {
   const loaded = useLoaded(
     (signal) => client.value.statusPage(0, { signal, replicas: [state], limit: MAX_SHOWN }),
-    [client.value, state, count],
-    { isRenewed: false }
+    [client.value, state, count]
   )
   const all = count > MAX_SHOWN && <a href={linkTo('pins', '', { state })}>Show all {formatCount(count)}</a>
   return (

@@ -1,3 +1,4 @@
+import { mergeUnknownChecks } from '@ipfs-cluster/api'
 import type { HealthCheck, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
@@ -15,12 +16,14 @@ const TONES: Readonly<Record<string, Tone>> = { warning: 'warn', critical: 'bad'
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:[\d.]+Z/g
 
 /**
- * Returns the health checks that found a problem.
+ * Returns the health checks that found a problem. Unknown checks with one cause count as one.
  *
  * @param peer - keeps only the checks that name this peer
  */
 export function failingChecks(checks: readonly HealthCheck[] = [], peer?: PeerId): HealthCheck[] {
-  return checks.filter(({ state, peers }) => state !== 'ok' && (peer === undefined || peers.includes(peer)))
+  return mergeUnknownChecks(
+    checks.filter(({ state, peers }) => state !== 'ok' && (peer === undefined || peers.includes(peer)))
+  )
 }
 
 interface ChecksProps {
@@ -40,7 +43,7 @@ export function Checks({ of, peers, only }: ChecksProps): JSX.Element | null {
         {() => (
           <ul class="checks">
             {found.map((check) => (
-              <li key={check.name}>
+              <li key={check.state === 'unknown' ? check.text : check.name}>
                 <div>
                   <State tone={TONES[check.state] ?? 'unknown'}>
                     <Untrusted text={sentence(withAges(check.text))} max={1000} />

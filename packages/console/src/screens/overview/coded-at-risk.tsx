@@ -21,7 +21,7 @@ const MAX_SHOWN = 100
 export function CodedAtRisk({ count }: { count: number }): JSX.Element {
   const load = (signal: AbortSignal): Promise<CodedPinInfo[]> =>
     take(client.value.codedPins({ signal, atRisk: true }), MAX_SHOWN)
-  const loaded = useLoaded(load, [client.value, count], { isRenewed: false })
+  const loaded = useLoaded(load, [client.value, count])
   const versionsOf = useVersions(loaded.value ?? [])
   return (
     <Card title={`${counted(count, 'erasure-coded pin')} at risk`}>

@@ -1,6 +1,6 @@
 import { cidToText } from '@ipfs-cluster/api'
-import type { GlobalPinInfo } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
+import { ActionButton } from '../../components/action-button.tsx'
 import { Data } from '../../components/data.tsx'
 import { Card, Table } from '../../components/layout.tsx'
 import { PinLink } from '../../components/pin-link.tsx'
@@ -8,11 +8,9 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { groupFailures } from '../../logic/failures.ts'
 import type { FailureGroup } from '../../logic/failures.ts'
 import { counted, formatCount } from '../../logic/format.ts'
-import { messageOf } from '../../logic/message.ts'
-import { settleAll } from '../../logic/settle-all.ts'
-import { can, client, isRefusal } from '../../state/api.ts'
+import { settleOrThrow } from '../../logic/settle-all.ts'
+import { can, client } from '../../state/api.ts'
 import { loadFailures, MAX_FAILURES } from '../../state/failures.ts'
-import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { useVersions } from '../../state/versions.ts'
 
@@ -25,7 +23,7 @@ const MAX_SHOWN = 20
  * @param count - the number of failures. A change reloads the list.
  */
 export function Failures({ count }: { count: number }): JSX.Element {
-  const loaded = useLoaded(loadFailures, [client.value, count], { isRenewed: false })
+  const loaded = useLoaded(loadFailures, [client.value, count])
   return (
     <Data of={loaded}>
       {(pins) => (
@@ -50,12 +48,11 @@ function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Elemen
       <p class="buttons">
         <Untrusted text={reason} />
         {can('pins:write') && (
-          <button
-            type="button"
-            onClick={() => void perform(() => retryAll(pins), `${counted(pins.length, 'pin')} will be retried.`)}
-          >
-            Retry
-          </button>
+          <ActionButton
+            label="Retry"
+            action={() => settleOrThrow(pins, ({ cid }) => client.value.recover(cid))}
+            done={`${counted(pins.length, 'pin')} will be retried.`}
+          />
         )}
       </p>
       <Table
@@ -77,15 +74,5 @@ function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Elemen
       />
       {pins.length > MAX_SHOWN && <p class="muted">and {formatCount(pins.length - MAX_SHOWN)} more</p>}
     </Card>
-  )
-}
-
-async function retryAll(pins: readonly GlobalPinInfo[]): Promise<void> {
-  const failures = await settleAll(pins, ({ cid }) => client.value.recover(cid))
-  const [first] = failures
-  if (first === undefined) return
-  if (isRefusal(first.error)) throw first.error
-  throw new Error(
-    `The action failed for ${formatCount(failures.length)} of ${counted(pins.length, 'pin')}. ${messageOf(first.error)}`
   )
 }

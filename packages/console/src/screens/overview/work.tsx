@@ -121,9 +121,8 @@ function tasksOf(peers: readonly PeerOverview[], { repair, rebalance, sync, drai
     { id: 'pins', label: `${counted(queued, 'pin')} in progress or queued`, left: queued },
     {
       id: 'repair',
-      label: `Replacing lost replicas: ${formatCount(repair.placed)} done, ${formatCount(unrepaired)} left`,
-      left: unrepaired,
-      done: repair.placed
+      label: `Replacing lost replicas: ${counted(unrepaired, 'pin')} left`,
+      left: unrepaired
     },
     ...drains.map(({ peer, total, left }) => {
       const name = peerLabel(peer, peers.find(({ id }) => id === peer)?.peername)

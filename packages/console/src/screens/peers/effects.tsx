@@ -1,25 +1,38 @@
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { Notes } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { withControls } from '../../logic/controls.ts'
 import { counted, formatBytes } from '../../logic/format.ts'
+import { lossWhileDown, UNKNOWN_LOSS } from '../../logic/loss.ts'
 import { client } from '../../state/api.ts'
 import { loadLosses } from '../../state/losses.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
 /** Shows the effect of a peer's outage on pins and writes. */
-export function LossEffect({ peer, label }: { peer: PeerId; label: string }): JSX.Element {
-  const loaded = useLoaded(async (signal) => (await loadLosses([peer], signal)).get(peer), [client.value, peer])
+export function LossEffect({ peer: { id, state }, label }: { peer: PeerOverview; label: string }): JSX.Element {
+  const loaded = useLoaded(
+    async (signal) => {
+      // The peer may have gone down since the dialog was opened.
+      const { peers } = await client.value.overview({ signal })
+      const isUp = (peers.find((each) => each.id === id)?.state ?? state) === 'up'
+      const loss = isUp
+        ? (await loadLosses([id], signal)).get(id)
+        : lossWhileDown(await client.value.safety({ signal }))
+      return { isUp, loss: loss ?? UNKNOWN_LOSS }
+    },
+    [client.value, id]
+  )
   return (
     <Data of={loaded}>
-      {(loss) => (
+      {({ isUp, loss }) => (
         <>
           <p>
-            {label}: <State tone={loss?.tone ?? 'unknown'}>{loss?.text}</State>
+            {isUp ? label : 'The peer does not respond'}: <State tone={loss.tone}>{loss.text}</State>
           </p>
-          {loss?.blockedWrites.map((reason) => (
+          {loss.blockedWrites.map((reason) => (
             <p key={reason}>
               <State tone="warn">
                 <Untrusted text={reason} max={500} />
@@ -33,11 +46,8 @@ export function LossEffect({ peer, label }: { peer: PeerId; label: string }): JS
 }
 
 /** The pins that a drain has to move, and the known obstacles. */
-export function DrainEffect({ peer }: { peer: PeerId }): JSX.Element {
-  // Counting the pins of the peer reads the pinset, so the count is not refreshed.
-  const loaded = useLoaded((signal) => client.value.peerDrainProgress(peer, { signal }), [client.value, peer], {
-    isRenewed: false
-  })
+export function DrainEffect({ peer }: { peer: PeerOverview }): JSX.Element {
+  const loaded = useLoaded((signal) => client.value.peerDrainProgress(peer.id, { signal }), [client.value, peer.id])
   return (
     <Data of={loaded}>
       {({ left, size, reasons }) => (
@@ -46,7 +56,7 @@ export function DrainEffect({ peer }: { peer: PeerId }): JSX.Element {
             {counted(left, 'pin')} {size && `(${formatBytes(size.bytes)})`} will move. A pin stays until another peer
             can store it.
           </p>
-          <Notes lines={reasons} />
+          <Notes lines={reasons.map(withControls)} />
           <LossEffect peer={peer} label="If you stop the peer before the drain finishes" />
         </>
       )}

@@ -43,7 +43,7 @@ export function ManageButton({ peer, isDrain = false }: { peer: PeerOverview; is
 }
 
 /** Takes a peer out of service or returns it, and shows the effect first. */
-function ManagePeer({
+export function ManagePeer({
   peer,
   isDrain,
   onClose
@@ -83,14 +83,11 @@ function ManagePeer({
       {choice === 'maintenance' && (
         <Field label="Duration (optional), such as 2h or 3d" name="for" format="duration" placeholder="2h" />
       )}
-      {choice === 'maintenance' && <LossEffect peer={peer.id} label="While the peer is down" />}
+      {choice === 'maintenance' && <LossEffect peer={peer} label="While the peer is down" />}
       {choice === 'drain' && (
-        <Checkbox
-          name="to-minimum"
-          label="Let pins drop to their minimum of replicas if too few peers remain (--to-minimum)"
-        />
+        <Checkbox name="to-minimum" label="Let pins drop to their minimum of replicas if too few peers remain" />
       )}
-      {choice === 'drain' && <DrainEffect peer={peer.id} />}
+      {choice === 'drain' && <DrainEffect peer={peer} />}
     </Dialog>
   )
 }

@@ -2,7 +2,7 @@ import { parseTags } from '@ipfs-cluster/api'
 import type { Invitation, Overview, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
+import { Dialog, DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Checkbox, Field } from '../../components/fields.tsx'
 import { Identifier } from '../../components/identifier.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
@@ -12,6 +12,8 @@ import { formText, wordsOf } from '../../logic/form-text.ts'
 import { counted, formatTime } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
 import { goTo } from '../../state/route.ts'
+import { LossEffect } from './effects.tsx'
+import { ManagePeer } from './manage-peer.tsx'
 
 /** Creates an invitation, and shows its command once. */
 export function InvitePeer({ allowsFollowers }: { allowsFollowers: boolean }): JSX.Element {
@@ -41,7 +43,12 @@ export function InvitePeer({ allowsFollowers }: { allowsFollowers: boolean }): J
       done="Invitation created."
       onSubmit={invite}
     >
-      <Field label="Tags" name="tags" placeholder="region=eu" />
+      <Field
+        label="Tags"
+        name="tags"
+        placeholder="region=eu"
+        hint="Use the tags that the other peers have. Pins are spread over their values."
+      />
       {allowsFollowers && <Checkbox label="As a follower, which cannot change pins" name="follower" />}
     </DialogButton>
   )
@@ -84,33 +91,54 @@ export function TrustPeer({ peer }: { peer: PeerOverview }): JSX.Element {
 }
 
 export function RemovePeer({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element {
+  const [opened, setOpened] = useState<'remove' | 'drain'>()
   const name = nameOf(peer)
+  const close = (): void => setOpened(undefined)
   const remove = async (form: FormData): Promise<void> => {
     await client.value.peerRemove(peer.id, { revoke: form.has('revoke') })
     goTo('peers')
   }
+  const isRaft = overview.quorum !== undefined
+  const isUp = peer.state === 'up'
   return (
-    <DialogButton
-      label="Remove peer"
-      title={`Remove ${name} from the cluster?`}
-      done={`${name} was removed.`}
-      isDangerous
-      onSubmit={remove}
-    >
-      <p>
-        {overview.quorum === undefined
-          ? 'The cluster stops reporting this peer. A peer that is up can be removed only by revoking it.'
-          : 'The peer leaves the Raft cluster and shuts down. It must join again to return.'}
-      </p>
-      {peer.allocated > 0 && (
-        <p>
-          <State tone="warn">
-            The peer is not drained, and has {counted(peer.allocated, 'pin')}. Drain it first to keep all replicas.
-          </State>
-        </p>
+    <>
+      <button type="button" onClick={() => setOpened('remove')}>
+        Remove peer
+      </button>
+      {opened === 'drain' && <ManagePeer key="drain" peer={{ ...peer, peername: name }} isDrain onClose={close} />}
+      {opened === 'remove' && (
+        <Dialog
+          title={`Remove ${name} from the cluster?`}
+          action="Remove peer"
+          done={`${name} was removed.`}
+          isDangerous
+          onSubmit={remove}
+          onClose={close}
+        >
+          <p>
+            {isRaft
+              ? 'The peer leaves the Raft cluster and shuts down. It must join again to return.'
+              : 'The cluster stops reporting this peer. Stop it first, or else revoke it: a peer that is up would return.'}
+          </p>
+          <LossEffect peer={peer} label="Without the peer" />
+          {isUp && peer.allocated > 0 && (
+            <p class="buttons">
+              <State tone="warn">
+                The peer is not drained, and has {counted(peer.allocated, 'pin')}. Drain it first to keep all replicas.
+              </State>
+              <button type="button" onClick={() => setOpened('drain')}>
+                Drain…
+              </button>
+            </p>
+          )}
+          <Checkbox
+            label="Never trust this peer again (a production cluster always does that)"
+            name="revoke"
+            isRequired={!isRaft && isUp}
+          />
+        </Dialog>
       )}
-      <Checkbox label="Never trust this peer again (a production cluster always does that)" name="revoke" />
-    </DialogButton>
+    </>
   )
 }
 

@@ -1,8 +1,9 @@
 import type { PeerId, PeerOverview } from '@ipfs-cluster/api'
+import { Server } from 'lucide-preact'
 import type { JSX } from 'preact'
-import { Data } from '../../components/data.tsx'
 import { Identifier } from '../../components/identifier.tsx'
-import { Card, Heading, Notes, Table } from '../../components/layout.tsx'
+import { Heading, Notes } from '../../components/layout.tsx'
+import { ListCard } from '../../components/lists/list-card.tsx'
 import { peerFigures, PeerState } from '../../components/peer-figures.tsx'
 import { peerLabel, PeerName } from '../../components/peer-name.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
@@ -16,6 +17,9 @@ import { Rebalancing } from './rebalancing.tsx'
 /** The maximum number of peer names in a list of missing connections. */
 const MAX_NAMES = 5
 
+/** Milliseconds between two reloads of the connections. To list them, each peer calls all others. */
+const GRAPH_PAUSE = 60_000
+
 /** All peers with their state and tags, and the moves of pins between them. */
 export function PeersScreen(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.overview({ signal }), [client.value])
@@ -27,32 +31,30 @@ export function PeersScreen(): JSX.Element {
       <Heading title="Peers">
         {can('admin:write') && <InvitePeer allowsFollowers={loaded.value?.quorum === undefined} />}
       </Heading>
-      <Data of={loaded}>
-        {(overview) => (
-          <Card>
-            <Table
-              rows={peers}
-              keyOf={({ id }) => id}
-              columns={[
-                ['Peer', (peer) => <PeerName id={peer.id} name={peer.peername} />],
-                [
-                  'State',
-                  (peer) => (
-                    <>
-                      <PeerState peer={peer} peers={peers} />
-                      <Notes lines={[missingLinks(peer.id)]} />
-                    </>
-                  )
-                ],
-                ['Tags', (peer) => <Untrusted text={tagsOf(peer)} max={80} />, 'name'],
-                ...peerFigures(overview),
-                ['ID', ({ id }) => <Identifier text={id} isShort />]
-              ]}
-              actions={can('cluster:write') && ((peer) => <ManageButton peer={peer} />)}
-            />
-          </Card>
-        )}
-      </Data>
+      <ListCard
+        of={{ ...loaded, value: loaded.value?.peers }}
+        icon={Server}
+        name="peers"
+        empty="There are no peers."
+        textOf={(peer) => [peer.peername, peer.id, peer.state, tagsOf(peer)].join(' ')}
+        keyOf={({ id }) => id}
+        columns={[
+          ['Peer', (peer) => <PeerName id={peer.id} name={peer.peername} />],
+          [
+            'State',
+            (peer) => (
+              <>
+                <PeerState peer={peer} peers={peers} />
+                <Notes lines={[missingLinks(peer.id)]} />
+              </>
+            )
+          ],
+          ['Tags', (peer) => <Untrusted text={tagsOf(peer)} max={80} />, 'name'],
+          ...(loaded.value ? peerFigures(loaded.value) : []),
+          ['ID', ({ id }) => <Identifier text={id} isShort />]
+        ]}
+        actions={can('cluster:write') && ((peer) => <ManageButton peer={peer} />)}
+      />
       {loaded.value?.otherTrusted?.map((id) => (
         <p key={id}>
           Also trusted, although not a writing member: <Identifier text={id} />
@@ -70,11 +72,10 @@ export function PeersScreen(): JSX.Element {
  */
 function useMissingLinks(peers: readonly PeerOverview[]): (peer: PeerId) => string {
   const up = peers.filter(({ state, trust }) => state === 'up' && trust === 'trusted')
-  // The graph is not refreshed periodically, because to build it, each peer calls all others.
   const graph = useLoaded(
     async (signal) => (up.length === 0 ? undefined : client.value.connectGraph({ signal })),
     [client.value, up.map(({ id }) => id).join()],
-    { isRenewed: false }
+    { pause: GRAPH_PAUSE }
   )
   return (peer) => {
     const links = graph.isOutdated === true ? undefined : graph.value?.clusterLinks[peer]

@@ -2,13 +2,13 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { PeerId, RebalancePlanInfo } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { ActionButton } from '../../components/action-button.tsx'
 import { Bar } from '../../components/bar.tsx'
 import { Data } from '../../components/data.tsx'
 import { Card, Notes, Table } from '../../components/layout.tsx'
 import { PeerName } from '../../components/peer-name.tsx'
 import { counted, formatBytes, formatCount } from '../../logic/format.ts'
 import { can, client } from '../../state/api.ts'
-import { perform } from '../../state/notices.ts'
 import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
@@ -22,10 +22,9 @@ export function Rebalancing({ names }: { names: Names }): JSX.Element {
   const progress = useLoaded((signal) => client.value.rebalanceProgress({ signal }), [client.value])
   const [plan, setPlan] = useState<RebalancePlanInfo>()
   const apply = async (): Promise<void> => {
-    if (await perform(() => client.value.rebalance(plan), 'Rebalancing started.')) setPlan(undefined)
+    await client.value.rebalance(plan)
+    setPlan(undefined)
   }
-  const makePlan = (): Promise<boolean> =>
-    perform(async () => setPlan(await client.value.rebalancePlan()), 'Review the plan. No pins have moved yet.')
   return (
     <Card title="Rebalancing">
       <p class="muted">
@@ -42,27 +41,28 @@ export function Rebalancing({ names }: { names: Names }): JSX.Element {
                   {isPartial && ' Its plan did not cover the whole cluster, so rebalance again.'}
                 </span>
               )}
-              <button type="button" onClick={() => void makePlan()}>
-                Create plan
-              </button>
+              <ActionButton
+                label="Create plan"
+                action={async () => setPlan(await client.value.rebalancePlan())}
+                done="Review the plan. No pins have moved yet."
+              />
             </p>
           ) : (
             <p class="buttons">
               <Bar used={done} total={total} isProgress /> Rebalancing: {formatCount(done)} of {formatCount(total)} pins
               moved
               {can('cluster:write') && (
-                <button
-                  type="button"
-                  onClick={() => void perform(() => client.value.rebalanceStop(), 'Rebalancing canceled.')}
-                >
-                  Cancel rebalancing
-                </button>
+                <ActionButton
+                  label="Cancel rebalancing"
+                  action={() => client.value.rebalanceStop()}
+                  done="Rebalancing canceled."
+                />
               )}
             </p>
           )
         }
       </Data>
-      {plan && <Plan plan={plan} names={names} onApply={() => void apply()} />}
+      {plan && <Plan plan={plan} names={names} onApply={apply} />}
     </Card>
   )
 }
@@ -70,7 +70,7 @@ export function Rebalancing({ names }: { names: Names }): JSX.Element {
 interface PlanProps {
   readonly plan: RebalancePlanInfo
   readonly names: Names
-  readonly onApply: () => void
+  readonly onApply: () => Promise<void>
 }
 
 function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
@@ -108,9 +108,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
       <p class="buttons">
         {counted(moves.length, 'pin')} to move. Each old replica is kept until the new replica is pinned.
         {can('cluster:write') && (
-          <button type="button" class="main" onClick={onApply}>
-            Start rebalancing
-          </button>
+          <ActionButton label="Start rebalancing" isMain action={onApply} done="Rebalancing started." />
         )}
       </p>
       <details>

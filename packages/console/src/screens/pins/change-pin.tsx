@@ -31,9 +31,7 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
       )
     }
     const factors = { replicationFactorMin: Number(edited.min), replicationFactorMax: Number(edited.max) }
-    notifyOfWarning(
-      await withFactorHint(client.value.pinSet(pin.cid, changesOf(before, edited)), factors, FACTOR_LABELS)
-    )
+    notifyOfWarning(await withFactorHint(client.value.pinSet(pin.cid, changesOf(before, edited)), factors))
   }
   return (
     <Dialog title="Edit pin" action="Save" onSubmit={save} done="Pin updated." onClose={onClose}>

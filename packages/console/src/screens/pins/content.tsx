@@ -70,7 +70,7 @@ function OpenPath(props: PathProps): JSX.Element {
   const [limit, setLimit] = useState(FIRST_ENTRIES)
   const source = path === '' ? cid : `${cid}/${path}`
   const loaded = useLoaded((signal) => loadPreview(source, limit, signal), [client.value, source, limit], {
-    isRenewed: false
+    pause: Infinity
   })
   const kind = loaded.value?.kind
   const isDirectory = kind === 'directory'

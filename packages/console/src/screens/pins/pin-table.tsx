@@ -2,6 +2,7 @@ import { cidToText, controlKey, displayName, ownerLabels, POLICY_KEY } from '@ip
 import type { GlobalPinInfo, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Identifier } from '../../components/identifier.tsx'
+import { SelectBox } from '../../components/layout.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { PinLink } from '../../components/pin-link.tsx'
 import { PinSize } from '../../components/pin-size.tsx'
@@ -13,9 +14,10 @@ import { settleAll } from '../../logic/settle-all.ts'
 import { ageInCluster, timeUntil } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { usePeerNames } from '../../state/names.ts'
+import type { Selection } from '../../state/selection.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { useVersions } from '../../state/versions.ts'
-import type { PinSelection } from './bulk-actions.tsx'
+import type { SelectedPin } from './bulk-actions.tsx'
 
 interface PinTableProps {
   readonly pins: readonly GlobalPinInfo[]
@@ -24,7 +26,7 @@ interface PinTableProps {
   /** The user who owns all of the pins. By default, the owners are looked up for each pin. */
   readonly owner?: string
   /** Adds a checkbox to each row. */
-  readonly selection?: PinSelection | undefined
+  readonly selection?: Selection<SelectedPin> | undefined
 }
 
 /** Pins with their health, and the reason if replicas are missing. */
@@ -51,12 +53,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
         <tr>
           {selection && (
             <th class="select">
-              <input
-                type="checkbox"
-                aria-label="Select all pins on this page"
-                checked={pins.every(selection.has)}
-                onChange={({ currentTarget }) => selection.set(pins, currentTarget.checked)}
-              />
+              <SelectBox selection={selection} rows={pins} label="all pins on this page" />
             </th>
           )}
           <th>Name</th>
@@ -64,7 +61,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
           {sizes && <th class="number">Size</th>}
           {hasOwners && <th>Owner</th>}
           {hasPolicies && <th>Policy</th>}
-          <th>Added</th>
+          <th>Changed</th>
           {sizes && <th>Expires</th>}
           <th>CID</th>
         </tr>
@@ -79,12 +76,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
             <tr key={cid}>
               {selection && (
                 <td class="select">
-                  <input
-                    type="checkbox"
-                    aria-label={`Select ${plainText(pin.name, 80) || cid}`}
-                    checked={selection.has(pin)}
-                    onChange={({ currentTarget }) => selection.set([pin], currentTarget.checked)}
-                  />
+                  <SelectBox selection={selection} rows={[pin]} label={pin.name || cid} />
                 </td>
               )}
               <td class="name">
@@ -110,7 +102,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
                   {policyOf(pin) !== '' && <span class="badge">{plainText(policyOf(pin), 30)}</span>}
                 </td>
               )}
-              <td data-label="Added">{ageInCluster(pin.created.toMilliseconds())}</td>
+              <td data-label="Changed">{ageInCluster(pin.created.toMilliseconds())}</td>
               {sizes && (
                 <td data-label="Expires">
                   {sized &&
@@ -142,7 +134,7 @@ function useRequestedPins(pins: readonly Labeled[]): readonly SizedPin[] {
     await settleAll(cids, async (cid) => found.push(await client.value.allocation(cid, { owners: true, signal })))
     return found
   }
-  return useLoaded(load, [client.value, cids.map(cidToText).join()], { isRenewed: false }).value ?? []
+  return useLoaded(load, [client.value, cids.map(cidToText).join()]).value ?? []
 }
 
 function isRequested({ metadata }: Labeled): boolean {

@@ -5,6 +5,7 @@ import { Inbox } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { ActionButton } from '../../components/action-button.tsx'
 import { Data } from '../../components/data.tsx'
 import { Identifier } from '../../components/identifier.tsx'
 import { Card, Empty, Heading, Notes } from '../../components/layout.tsx'
@@ -16,7 +17,6 @@ import type { NamedVersion } from '../../logic/aliases.ts'
 import { formatCount, formatTime } from '../../logic/format.ts'
 import { isSharded, lacksReplicas } from '../../logic/replicas.ts'
 import { can, client } from '../../state/api.ts'
-import { perform } from '../../state/notices.ts'
 import { linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { useVersions } from '../../state/versions.ts'
@@ -47,7 +47,6 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
   const text = cidToText(cid)
   const { pin, info } = loaded.value ?? {}
   const close = (): void => setDialog(undefined)
-  const retry = (): Promise<boolean> => perform(() => client.value.recover(cid), 'Retrying failed replicas.')
   const versions = useVersions([{ cid }])(cid)
   const title = pin === undefined ? 'Pins' : <Untrusted text={pinLabels(displayName(pin), versions)[0] || 'unnamed'} />
   return (
@@ -56,9 +55,12 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
         {pin && info && can('pins:write') && (
           <>
             {lacksReplicas(info) && (
-              <button type="button" class="main" onClick={() => void retry()}>
-                Retry
-              </button>
+              <ActionButton
+                label="Retry"
+                isMain
+                action={() => client.value.recover(cid)}
+                done="Retrying failed replicas."
+              />
             )}
             <button type="button" onClick={() => setDialog({ kind: 'change', pin })}>
               Edit…
@@ -150,7 +152,7 @@ function Facts({ pin, isCoded }: { pin: SizedPin; isCoded: boolean }): JSX.Eleme
           <Untrusted text={ownerLabels(pin.owners)} />
         </dd>
       ]}
-      <dt>Added</dt>
+      <dt>Changed</dt>
       <dd>{formatTime(timestamp.toMilliseconds())}</dd>
       <dt>Expires</dt>
       <dd>{expireAt.isZero ? 'never' : formatTime(expireAt.toMilliseconds())}</dd>

@@ -1,24 +1,24 @@
-import { cidToText, POLICY_KEY, REPLICATION_STATES, tryParseCidOrRootPath } from '@ipfs-cluster/api'
-import type { GlobalPinInfo } from '@ipfs-cluster/api'
-import type { Page, PageOptions } from '@ipfs-cluster/client'
+import { cidToText, displayName, tryParseCidOrRootPath } from '@ipfs-cluster/api'
 import { Inbox } from 'lucide-preact'
 import type { JSX } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { SilentPeers } from '../../components/contact.tsx'
 import { Data } from '../../components/data.tsx'
 import { choicesOf, Select } from '../../components/fields.tsx'
 import type { Choices } from '../../components/fields.tsx'
 import { Card, Empty, Heading } from '../../components/layout.tsx'
+import { BulkBar } from '../../components/lists/bulk-bar.tsx'
+import { Pages, SearchForm } from '../../components/lists/pages.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { Usage } from '../../components/usage.tsx'
-import { formText } from '../../logic/form-text.ts'
-import { formatCount } from '../../logic/format.ts'
-import { take } from '../../logic/take.ts'
 import { can, client } from '../../state/api.ts'
-import { loadFailures } from '../../state/failures.ts'
-import { usePeerNames, usePolicyNames, useUserNames } from '../../state/names.ts'
+import { usePeerNames, usePolicyNames, useSilentPeers, useUserNames } from '../../state/names.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
+import { useSelection } from '../../state/selection.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { BulkActions, useSelection } from './bulk-actions.tsx'
+import { PIN_ACTIONS } from './bulk-actions.tsx'
+import type { SelectedPin } from './bulk-actions.tsx'
+import { FILTERS, hidesShards, loadPins } from './pin-search.ts'
+import type { Filters } from './pin-search.ts'
 import { PinTable } from './pin-table.tsx'
 
 const STATE_FILTERS = {
@@ -30,56 +30,33 @@ const STATE_FILTERS = {
   uncertain: 'Unknown'
 }
 
-/**
- * The number of pins on a page: more than a screen shows, and few enough to load quickly. Only one page is in memory.
- */
-const PAGE_SIZE = 50
-
-const FILTERS = ['search', 'state', 'peer', 'owner', 'policy'] as const
-type Filters = Readonly<Record<(typeof FILTERS)[number], string>>
-
 /** The pinset, newest first, in pages. */
 export function PinsScreen(): JSX.Element {
   const { query } = route.value
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ''])) as Filters
   const isFiltered = Object.values(filters).some((value) => value !== '')
   const cursor = query.get('cursor') ?? ''
-  const place = linkTo('pins', '', { ...filters, cursor })
-  const options = { ...pageOptionsOf(filters), ...(cursor !== '' && { cursor }) }
-  // Shards have their own peers and states, so these filters include them.
-  const hideShards = filters.state === '' && filters.peer === ''
-  // A filter may read millions of pins, so its result is reloaded only after an action.
-  const [actions, setActions] = useState(0)
-  const loaded = useLoaded(
-    async (signal): Promise<Page<GlobalPinInfo>> =>
-      filters.state === 'failed'
-        ? loadFailedPage(signal)
-        : client.value.statusPage(0, { signal, ...options, hideShards }),
-    [client.value, place, actions],
-    { isRenewed: !isFiltered }
-  )
+  const linkOf = (page: string): string => linkTo('pins', '', { ...filters, cursor: page })
+  const loaded = useLoaded((signal) => loadPins(filters, cursor, signal), [client.value, linkOf(cursor)])
+  const { items: pins = [], options } = loaded.value ?? {}
   // Statuses include no sizes or owners. A second request loads them afterward, so that they do not delay a search.
-  const sizes = useLoaded(
+  const { value: sizes = [] } = useLoaded(
     async (signal) => {
-      const pins = loaded.value?.items ?? []
-      if (pins.length === 0 || filters.state === 'failed') return []
-      return (
-        await client.value.allocationPage(hideShards ? ['pin', 'meta-pin'] : ['all'], {
-          signal,
-          ...options,
-          limit: pins.length,
-          size: true,
-          owners: true
-        })
-      ).items
+      if (pins.length === 0 || options === undefined) return []
+      const details = { ...options, signal, limit: pins.length, size: true, owners: true }
+      return (await client.value.allocationPage(hidesShards(filters) ? ['pin', 'meta-pin'] : ['all'], details)).items
     },
     [loaded.value],
-    { isRenewed: false }
+    { pause: Infinity }
   )
-  const selection = useSelection(place)
+  const rows = pins.map(({ cid, name }): SelectedPin => {
+    const { owners } = sizes.find((each) => each.cid.equals(cid)) ?? {}
+    return { cid, owners, name: displayName({ name, owners }) }
+  })
+  const selection = useSelection(loaded.isOutdated === true ? [] : rows, ({ cid }) => cidToText(cid))
+  const silent = useSilentPeers()
   // The rows of an owner are pin requests, but the actions of an operator change the pin that all owners share.
   const canSelect = can('pins:write') && filters.owner === ''
-  useEffect(() => scrollTo(0, 0), [cursor])
   return (
     <>
       <Heading title="Pins">
@@ -92,14 +69,19 @@ export function PinsScreen(): JSX.Element {
       <Usage />
       <Card>
         <div class="toolbar">
-          <SearchForm filters={filters} />
+          <SearchForm
+            label="Name, CID or meta:key=value"
+            value={filters.search}
+            onSearch={(text) => search(filters, text)}
+          />
           {can('cluster:read') && <FilterFields filters={filters} />}
           {isFiltered && <a href={linkTo('pins')}>Show all pins</a>}
           <span class="loading" role="status">
             {loaded.isOutdated === true && 'Loading…'}
           </span>
         </div>
-        {canSelect && <BulkActions selection={selection} onDone={() => setActions((count) => count + 1)} />}
+        {filters.state === 'failed' && <SilentPeers peers={silent} lack="failed pins" />}
+        {canSelect && <BulkBar {...PIN_ACTIONS} selection={selection} />}
         <Data of={loaded}>
           {({ items, next }) => (
             <>
@@ -112,27 +94,12 @@ export function PinsScreen(): JSX.Element {
               ) : (
                 <PinTable
                   pins={items}
-                  sizes={filters.state === 'failed' ? undefined : (sizes.value ?? [])}
+                  sizes={options && sizes}
                   owner={filters.owner}
                   selection={canSelect ? selection : undefined}
                 />
               )}
-              {filters.state === 'failed' && items.length === PAGE_SIZE && (
-                <p class="hint">Showing the first {formatCount(PAGE_SIZE)} failed pins.</p>
-              )}
-              <nav class="pages" aria-label="Pages">
-                {next !== undefined && (
-                  <a class="button" href={linkTo('pins', '', { ...filters, cursor: next })}>
-                    Next page
-                  </a>
-                )}
-                {cursor !== '' && (
-                  <button type="button" onClick={() => history.back()}>
-                    Back
-                  </button>
-                )}
-                {cursor !== '' && <a href={linkTo('pins', '', filters)}>First page</a>}
-              </nav>
+              <Pages cursor={cursor} next={next} linkOf={linkOf} />
             </>
           )}
         </Data>
@@ -141,43 +108,12 @@ export function PinsScreen(): JSX.Element {
   )
 }
 
-/**
- * Loads the failed pins. A listing by status includes only the peers that failed, so a second request loads the
- * complete statuses.
- */
-async function loadFailedPage(signal: AbortSignal): Promise<Page<GlobalPinInfo>> {
-  const cids = (await loadFailures(signal, PAGE_SIZE)).map(({ cid }) => cid)
-  return { items: cids.length === 0 ? [] : await take(client.value.statusOf(cids, { signal })) }
-}
-
-function SearchForm({ filters }: { filters: Filters }): JSX.Element {
-  const field = useRef<HTMLInputElement>(null)
-  // The value is set as a property, so that the field keeps the focus when a search begins.
-  useEffect(() => {
-    if (field.current !== null) field.current.value = filters.search
-  }, [filters.search])
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    if (!(event.target instanceof HTMLFormElement)) return
-    const search = formText(new FormData(event.target), 'search').trim()
-    const cid = tryParseCidOrRootPath(search)
-    const searchNames = (): void => setFilter(filters, 'search', search)
-    if (cid === undefined) searchNames()
-    // A pin can be named after another CID, so a CID that is not pinned is searched as a name.
-    else void client.value.allocation(cid).then(() => goTo('pin', cidToText(cid)), searchNames)
-  }
-  return (
-    <form role="search" class="search" onSubmit={submit}>
-      <input
-        ref={field}
-        type="search"
-        name="search"
-        aria-label="Name, CID or meta:key=value"
-        placeholder="Name, CID or meta:key=value"
-      />
-      <button type="submit">Search</button>
-    </form>
-  )
+function search(filters: Filters, text: string): void {
+  const cid = tryParseCidOrRootPath(text)
+  const searchNames = (): void => setFilter(filters, 'search', text)
+  if (cid === undefined) searchNames()
+  // A pin can be named after another CID, so a CID that is not pinned is searched as a name.
+  else void client.value.allocation(cid).then(() => goTo('pin', cidToText(cid)), searchNames)
 }
 
 function FilterFields({ filters }: { filters: Filters }): JSX.Element {
@@ -208,25 +144,8 @@ function FilterFields({ filters }: { filters: Filters }): JSX.Element {
   )
 }
 
-/** Clears the filters that the peer cannot combine with the new one. */
+/** The peer cannot combine a state with an owner, so each of the two clears the other. */
 function setFilter(filters: Filters, name: keyof Filters, value: string): void {
-  const next = { ...filters, [name]: value }
-  if (name === 'state' && value === 'failed') goTo('pins', '', { state: value })
-  else if (name === 'state') goTo('pins', '', { ...next, ...(value !== '' && { owner: '' }) })
-  else goTo('pins', '', { ...next, ...((next.state === 'failed' || name === 'owner') && { state: '' }) })
-}
-
-/** A search for `meta:key=value` matches the metadata, and any other search the names, which may contain `=`. */
-function pageOptionsOf({ search, state, peer, owner, policy }: Filters): PageOptions {
-  const [, key, value = ''] = /^meta:(\s*[^=\s][^=]*)=(.*\S.*)$/.exec(search) ?? []
-  const replicas = REPLICATION_STATES.filter((each) => each === state)
-  return {
-    order: 'newest',
-    limit: PAGE_SIZE,
-    metadata: { ...(key !== undefined && { [key]: value }), ...(policy !== '' && { [POLICY_KEY]: policy }) },
-    ...(key === undefined && search.trim() !== '' && { name: search, match: 'ipartial' }),
-    ...(replicas.length > 0 && { replicas }),
-    ...(peer !== '' && { peer }),
-    ...(owner !== '' && { owner })
-  }
+  const cleared = value === '' ? {} : { ...(name === 'state' && { owner: '' }), ...(name === 'owner' && { state: '' }) }
+  goTo('pins', '', { ...filters, ...cleared, [name]: value })
 }

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
+import { ActionForm } from '../../components/action-button.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { client } from '../../state/api.ts'
-import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
 const LEVELS = ['debug', 'info', 'warn', 'error']
@@ -9,18 +9,16 @@ const LEVELS = ['debug', 'info', 'warn', 'error']
 /** Changes how much each component of the peer logs. */
 export function LogLevels(): JSX.Element {
   const { value: levels = {} } = useLoaded((signal) => client.value.logLevels({ signal }), [client.value])
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    if (!(event.target instanceof HTMLFormElement)) return
-    const form = new FormData(event.target)
+  const submit = async (form: FormData): Promise<string> => {
     const component = formText(form, 'component')
     const level = formText(form, 'level')
-    void perform(() => client.value.setLogLevels({ [component]: level }), `${component}: ${level}`)
+    await client.value.setLogLevels({ [component]: level })
+    return `${component}: ${level}`
   }
   return (
     <details>
       <summary>Change log levels</summary>
-      <form class="row" onSubmit={submit}>
+      <ActionForm label="Set" action={submit} done={(text) => text}>
         <label>
           Component
           <select name="component">
@@ -42,8 +40,7 @@ export function LogLevels(): JSX.Element {
             ))}
           </select>
         </label>
-        <button type="submit">Set</button>
-      </form>
+      </ActionForm>
       <p class="hint">Changes last until the peer restarts.</p>
     </details>
   )

@@ -1,15 +1,16 @@
 import type { LogLine, PeerId } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
 import { Card, Heading } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
-import { messageOf } from '../../logic/message.ts'
 import { plainText } from '../../logic/plain-text.ts'
 import { take } from '../../logic/take.ts'
 import { can, client } from '../../state/api.ts'
+import { keepOpen } from '../../state/live.ts'
+import { failureOf } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { LogLevels } from './log-levels.tsx'
 
@@ -27,13 +28,18 @@ const ACCESS_LOG = 'restapilog'
 
 /** The log of the peer that serves this page, as it is written. */
 export function LogsScreen(): JSX.Element {
-  const { lines, error } = useLog()
+  const { lines, interruption } = useLog()
   return (
     <>
       <Heading title="Logs" lead="The live log of this peer. The page of each peer shows its own log." />
       <Card>
         {can('cluster:write') && <LogLevels />}
-        {error !== undefined && <p class="failure">{messageOf(error)}</p>}
+        {interruption !== undefined && (
+          <p class="stale" role="status">
+            <State tone="warn">The log is interrupted, and continues when the peer responds.</State>{' '}
+            <Untrusted text={interruption} />
+          </p>
+        )}
         <LogTable lines={lines} />
       </Card>
     </>
@@ -88,7 +94,7 @@ function LogTable({ lines }: { lines: readonly LogLine[] }): JSX.Element {
         <tbody>
           {lines.filter(isFound).map((line, index) => (
             <tr key={lines.length - index}>
-              <td>{plainText(line.time.slice('yyyy-mm-ddT'.length, -1), 20)}</td>
+              <td>{plainText(line.time.replace('T', ' ').slice(0, -1), 30)}</td>
               <td>
                 <Level level={plainText(line.level, 10)} />
               </td>
@@ -112,36 +118,47 @@ function Level({ level }: { level: string }): JSX.Element {
 interface Log {
   /** The log lines, the newest first. */
   readonly lines: readonly LogLine[]
-  readonly error?: unknown
+  /** Why no lines arrive. Undefined while the stream is open. */
+  readonly interruption?: string
 }
 
 /** Follows the log while the screen is open. */
 function useLog(): Log {
   const [log, setLog] = useState<Log>({ lines: [] })
+  const lastTime = useRef('')
   useEffect(() => {
     const abort = new AbortController()
+    const { signal } = abort
     let pending: LogLine[] = []
     const timer = setInterval(() => {
       if (pending.length === 0) return
       const added = pending.toReversed()
       pending = []
-      setLog(({ lines }) => ({ lines: [...added, ...lines].slice(0, MAX_LINES) }))
+      setLog((before) => ({ ...before, lines: [...added, ...before.lines].slice(0, MAX_LINES) }))
     }, PACE)
-    const follow = async (): Promise<void> => {
-      try {
-        for await (const line of client.value.logs({ follow: true, signal: abort.signal })) {
-          pending.push(line)
-          if (pending.length > MAX_LINES) pending.shift()
-        }
-      } catch (error) {
-        if (!abort.signal.aborted) setLog(({ lines }) => ({ lines, error }))
+    const read = async (): Promise<void> => {
+      // Each stream begins with the recent lines, which an earlier stream may have delivered.
+      const known = lastTime.current
+      let isFirst = true
+      for await (const line of client.value.logs({ follow: true, signal })) {
+        if (isFirst) setLog(({ lines }) => ({ lines }))
+        isFirst = false
+        if (line.time <= known) continue
+        lastTime.current = line.time
+        pending.push(line)
+        if (pending.length > MAX_LINES) pending.shift()
       }
     }
-    void follow()
+    const onEnd = (error: unknown): void =>
+      setLog(({ lines }) => ({
+        lines,
+        interruption: error === undefined ? 'The peer has closed it.' : failureOf(error)
+      }))
+    void keepOpen(read, onEnd, signal)
     return () => {
       abort.abort()
       clearInterval(timer)
     }
-  }, [])
+  }, [client.value])
   return log
 }

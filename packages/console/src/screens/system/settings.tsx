@@ -1,6 +1,7 @@
 import type { JSX } from 'preact'
 import { Card, Heading } from '../../components/layout.tsx'
 import { can } from '../../state/api.ts'
+import { notify } from '../../state/notices.ts'
 import { readPreference, writePreference } from '../../state/preferences.ts'
 import { areShortcutsOn, switchShortcuts } from '../../state/shortcuts.ts'
 import { chooseTheme, theme } from '../../state/theme.ts'
@@ -32,7 +33,8 @@ export function SettingsScreen(): JSX.Element {
               type="url"
               placeholder="https://gateway.example.org"
               defaultValue={readPreference('gateway')}
-              onChange={({ currentTarget }) => writePreference('gateway', currentTarget.value.trim())}
+              pattern="https?://.+"
+              onChange={({ currentTarget }) => saveGateway(currentTarget)}
             />
           </label>
           <label class="choice">
@@ -53,4 +55,9 @@ export function SettingsScreen(): JSX.Element {
       )}
     </>
   )
+}
+
+function saveGateway({ value, validity }: HTMLInputElement): void {
+  if (validity.valid) writePreference('gateway', value.trim())
+  else notify('“Gateway for links” was not saved. Enter a URL that starts with https:// or http://.', true)
 }

@@ -4,7 +4,8 @@ import type { JSX } from 'preact'
 import { Select } from '../../components/fields.tsx'
 import type { Choices } from '../../components/fields.tsx'
 import { Card } from '../../components/layout.tsx'
-import { REDUNDANCY_LABELS, REPLICAS_LABELS } from '../../logic/labels.ts'
+import { FACTOR_LABELS, REDUNDANCY_LABELS } from '../../logic/labels.ts'
+import { readFactor } from '../../logic/pin-form.ts'
 import { can } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
 
@@ -12,11 +13,12 @@ import { usePolicyNames } from '../../state/names.ts'
 export interface AddOptions {
   /** Empty, `replicas`, a redundancy level, or `policy:` with a name. A policy decides the replicas itself. */
   readonly protection: string
-  readonly replicas: string
+  readonly min: string
+  readonly max: string
   readonly alias: string
 }
 
-export const NO_OPTIONS: AddOptions = { protection: '', replicas: '3', alias: '' }
+export const NO_OPTIONS: AddOptions = { protection: '', min: '2', max: '3', alias: '' }
 
 const POLICY_PREFIX = 'policy:'
 
@@ -33,7 +35,7 @@ export function AddOptionFields({
   const choices: Choices = [['', 'Default of the cluster'], ...policies, ...explicit]
   return (
     <Card title="Options">
-      <div class="toolbar">
+      <div class="toolbar options">
         {choices.length > 1 && (
           <Select
             label="Redundancy"
@@ -42,17 +44,18 @@ export function AddOptionFields({
             onChange={(protection) => onChange({ ...options, protection })}
           />
         )}
-        {options.protection === 'replicas' && (
-          <label>
-            {REPLICAS_LABELS.min}
-            <input
-              type="number"
-              min="1"
-              value={options.replicas}
-              onInput={({ currentTarget }) => onChange({ ...options, replicas: currentTarget.value })}
-            />
-          </label>
-        )}
+        {options.protection === 'replicas' &&
+          (['min', 'max'] as const).map((factor) => (
+            <label key={factor}>
+              {FACTOR_LABELS[factor]}
+              <input
+                type="number"
+                min="-1"
+                value={options[factor]}
+                onInput={({ currentTarget }) => onChange({ ...options, [factor]: currentTarget.value })}
+              />
+            </label>
+          ))}
         {can('aliases:write') && (
           <label>
             Alias (optional)
@@ -66,20 +69,21 @@ export function AddOptionFields({
         )}
       </div>
       <p class="hint">
-        The options apply to content that you add from now on. With an alias, each upload becomes its new version.
+        The options apply to content that you add from now on. With an alias, all that you choose at once becomes one
+        version.
       </p>
     </Card>
   )
 }
 
-/** The parameters that the options set. */
-export function addParamsOf({ protection, replicas, alias }: AddOptions): Partial<AddParams> {
+/** The parameters that the options set. @throws Error if a number of replicas is invalid */
+export function addParamsOf({ protection, min, max, alias }: AddOptions): Partial<AddParams> {
   const redundancy = REDUNDANCIES.find((level) => level === protection)
   return {
     ...(protection.startsWith(POLICY_PREFIX) && { metadata: { [POLICY_KEY]: protection.slice(POLICY_PREFIX.length) } }),
     ...(protection === 'replicas' && {
-      replicationFactorMin: Number(replicas),
-      replicationFactorMax: Number(replicas)
+      replicationFactorMin: readFactor(min, FACTOR_LABELS.min),
+      replicationFactorMax: readFactor(max, FACTOR_LABELS.max)
     }),
     ...(redundancy && { redundancy }),
     ...(alias.trim() !== '' && { alias: { name: alias.trim() } })

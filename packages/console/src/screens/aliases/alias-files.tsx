@@ -1,20 +1,23 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Alias, AliasEdit } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
-import { DialogButton } from '../../components/dialog.tsx'
+import { useState } from 'preact/hooks'
+import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Field } from '../../components/fields.tsx'
 import { Card } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { accessTo, newestVersion, serveCommand, utcTime } from '../../logic/aliases.ts'
-import { sourcesOfFiles } from '../../logic/dropped.ts'
+import { asOne, sourcesOfFiles } from '../../logic/dropped.ts'
+import type { UploadSource } from '../../logic/dropped.ts'
 import { formText } from '../../logic/form-text.ts'
 import { caller, can, client } from '../../state/api.ts'
 import { notifyOfWarning } from '../../state/notices.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
-import { uploads, uploadToPath } from '../../state/uploads.ts'
-import { Uploads } from '../pins/add.tsx'
+import { startUpload, uploads } from '../../state/uploads.ts'
+import { Uploads } from '../add/uploads.tsx'
 import { Content } from '../pins/content.tsx'
+import { ReplacedFiles } from './deployment.tsx'
 
 const KEPT = 'This adds a version. Earlier versions stay as they are, until retention removes them.'
 
@@ -30,7 +33,7 @@ export function AliasFiles({ alias }: { alias: Alias }): JSX.Element {
   const isNewest = version === newest
   const isPlain = !alias.encrypt && caller.value?.encrypt !== true
   const canEdit = isNewest && isPlain && can('aliases:write') && accessTo(alias, caller.value) !== 'read'
-  const sent = uploads.value.filter(({ alias: target }) => target === name)
+  const sent = uploads.value.filter(({ edit }) => edit?.alias === name)
   return (
     <>
       {!isNewest && (
@@ -48,7 +51,7 @@ export function AliasFiles({ alias }: { alias: Alias }): JSX.Element {
           isStored={version.state !== 'failed' && (version.isUnavailable !== true || version.isDamaged === true)}
           command={serveCommand({ alias, version })}
           linkOf={(path) => linkTo('aliases', name, { version: chosen, path })}
-          edits={canEdit && ((path, isDirectory) => <Edits alias={name} path={path} isDirectory={isDirectory} />)}
+          edits={canEdit && ((path, isDirectory) => <Edits alias={alias} path={path} isDirectory={isDirectory} />)}
         />
       )}
       {sent.length > 0 && (
@@ -61,15 +64,15 @@ export function AliasFiles({ alias }: { alias: Alias }): JSX.Element {
 }
 
 interface EditsProps {
-  readonly alias: string
+  readonly alias: Alias
   readonly path: string
   readonly isDirectory: boolean
 }
 
 function Edits({ alias, path, isDirectory }: EditsProps): JSX.Element {
   const edit = async (change: AliasEdit): Promise<void> => {
-    notifyOfWarning(await client.value.aliases.edit(alias, change))
-    goTo('aliases', alias, { path: path.split('/').slice(0, -1).join('/') })
+    notifyOfWarning(await client.value.aliases.edit(alias.name, change))
+    goTo('aliases', alias.name, { path: path.split('/').slice(0, -1).join('/') })
   }
   return (
     <>
@@ -100,30 +103,53 @@ function Edits({ alias, path, isDirectory }: EditsProps): JSX.Element {
   )
 }
 
-/** Adds files to a directory, or replaces a file. */
+/** Adds files to a directory, or replaces a file. All files make one version. */
 function UploadFiles({ alias, path, isDirectory }: EditsProps): JSX.Element {
-  const submit = async (form: FormData): Promise<void> => {
-    for (const source of sourcesOfFiles(form.getAll('files').filter((file) => file instanceof File)))
-      uploadToPath(alias, isDirectory ? `${path}/${source.name}`.replace(/^\//, '') : path, source)
-    goTo('aliases', alias, { path })
+  const [chosen, setChosen] = useState<{ readonly sources: readonly UploadSource[] }>()
+  const { sources = [] } = chosen ?? {}
+  const submit = async (): Promise<void> => {
+    // A merge rewrites the whole directory, so a single file is put at its path.
+    const merge = sources.length > 1
+    const source = asOne(sources)
+    const target = isDirectory && !merge ? [path, source.name].filter(Boolean).join('/') : path
+    startUpload({ ...source, params: {}, before: alias, edit: { alias: alias.name, path: target, merge } })
+    goTo('aliases', alias.name, { path })
   }
+  const label = isDirectory ? 'Upload' : 'Replace'
   return (
-    <DialogButton
-      label={isDirectory ? 'Upload' : 'Replace'}
-      title={isDirectory ? `Upload to ${path || alias}` : `Replace ${path}`}
-      isMain={isDirectory}
-      done="Upload started."
-      onSubmit={submit}
-    >
-      <label>
-        {isDirectory ? 'Files' : 'New file'}
-        <input type="file" name="files" multiple={isDirectory} required />
-      </label>
-      <p>
-        {isDirectory && 'A file with the same name is replaced. '}
-        {KEPT}
-      </p>
-    </DialogButton>
+    <>
+      <button type="button" class={isDirectory ? 'main' : undefined} onClick={() => setChosen({ sources: [] })}>
+        {label}
+      </button>
+      {chosen && (
+        <Dialog
+          action={label}
+          title={isDirectory ? `Upload to ${path || alias.name}` : `Replace ${path}`}
+          done="Upload started."
+          onSubmit={submit}
+          onClose={() => setChosen(undefined)}
+        >
+          <label>
+            {isDirectory ? 'Files' : 'New file'}
+            <input
+              type="file"
+              multiple={isDirectory}
+              required
+              onChange={({ currentTarget }) => setChosen({ sources: sourcesOfFiles([...(currentTarget.files ?? [])]) })}
+            />
+          </label>
+          {isDirectory && sources.length > 0 && (
+            <ReplacedFiles
+              key={sources.map(({ name }) => name).join('/')}
+              alias={alias}
+              directory={path}
+              paths={sources.map(({ name }) => name)}
+            />
+          )}
+          <p>{KEPT}</p>
+        </Dialog>
+      )}
+    </>
   )
 }
 
