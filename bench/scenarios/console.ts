@@ -4,6 +4,8 @@ import { findMissing, pathOf } from '../../scripts/lib/testing/prerequisites.ts'
 import { ConsolePage } from '../../e2e/harness/console-page.ts'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
+import { LONG_TRASH_RETENTION } from '../../e2e/harness/safeguards.ts'
+import { cidTexts } from '../lib/cids.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer } from '../lib/imported-peer.ts'
 import { childrenOf, memory } from '../lib/process-cost.ts'
@@ -20,19 +22,40 @@ const UPLOAD_MIB = { small: 16, full: 1024, large: 3072 }
 const PAGES = 50
 const FIRST_PAGES = 5
 
+/** Further screens and searches, each with an element that appears when it has loaded. */
+const SCREENS = [
+  ['trash', 'td.name'],
+  ['trash?search=pin 77', 'td.name'],
+  ['trash?minutes=60', 'td.name'],
+  ['pins?search=meta:none=none', '.empty'],
+  ['pins?search=bafkreiab', '.pins td, .empty'],
+  ['pins?state=failed', '.pins td, .empty'],
+  ['pins?state=under_replicated', '.pins td, .empty'],
+  ['add', '.drop'],
+  ['aliases', '.empty'],
+  ['peers', 'td'],
+  ['policies', '.empty'],
+  ['users', '.empty'],
+  ['logs', '.log td'],
+  ['settings', 'td']
+] as const
+
 const pinset = importedPeer({ name: 'console', sizes: SIZES, isHeld: true, measure: measurePinset })
 
-/** The web console in a browser: a large pinset, and the upload of a large file. */
+/** The web console in a browser: a large pinset with a tenth of it in the trash, and the upload of a large file. */
 export const webConsole: Scenario = {
   name: 'console',
   async run(context) {
     if (findMissing(['chromium']).length > 0 || context.bins !== OUR_BINS) return []
-    return [...(await pinset.run(context)), ...(await measureUpload(pathOf('chromium'), context))]
+    const env = { ...context.env, ...LONG_TRASH_RETENTION }
+    return [...(await pinset.run({ ...context, env })), ...(await measureUpload(pathOf('chromium'), context))]
   }
 }
 
 async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
   await peer.start('rest')
+  await settled(peer.daemon)
+  await fillTrash(peer, count)
   await settled(peer.daemon)
   await using browser = await ConsolePage.open(pathOf('chromium'), `${peer.rest}/`)
   const { page } = browser
@@ -53,6 +76,11 @@ async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
     if (n === FIRST_PAGES || n === PAGES) heaps.push(await heapOf(page))
   }
   const search = await timeTo(page, `#/pins?search=pin ${count - 1}`, '.pins tr:only-child td')
+  const screens: Figure[] = []
+  for (const [address, selector] of SCREENS) {
+    await timeTo(page, '#/pin/none', 'main > .failure:not(.contact)')
+    screens.push({ name: address, value: await timeTo(page, `#/${address}`, selector), unit: 'ms' })
+  }
   const [first = 0, last = 0] = heaps
   return [
     { name: 'the answer whether all is safe, after the page is opened', value: answer, unit: 'ms' },
@@ -60,8 +88,21 @@ async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
     { name: 'the next page', value: median(times), unit: 'ms' },
     { name: `heap after ${FIRST_PAGES} pages`, value: first, unit: 'MiB' },
     { name: `heap after ${PAGES} pages`, value: last, unit: 'MiB' },
-    { name: 'a search by name through all', value: search, unit: 'ms' }
+    { name: 'a search by name through all', value: search, unit: 'ms' },
+    ...screens
   ]
+}
+
+/** Removes the first tenth of the pins. */
+async function fillTrash(peer: Peer, count: number): Promise<void> {
+  const { code, stderr } = await peer.ctlWithInput(
+    [...cidTexts('state', count)]
+      .sort()
+      .slice(0, count / 10)
+      .join('\n'),
+    ['pin', 'rm', '--no-status', '-']
+  )
+  if (code !== 0) throw new Error(stderr)
 }
 
 async function measureUpload(chromium: string, { scale, env }: ScenarioContext): Promise<Figure[]> {
@@ -102,13 +143,16 @@ function timeTo(page: Page, address: string, selector: string): Promise<number> 
 
 /** Resolves when the page has an element; measured in the page, since a call from here takes some milliseconds. */
 const WAIT = `until = async (selector) => {
-  while (document.querySelector(selector) === null) await new Promise((resolve) => setTimeout(resolve, 1))
+  for (const end = performance.now() + 30_000; document.querySelector(selector) === null; ) {
+    if (performance.now() > end) throw new Error(location.hash + ' shows no ' + selector + ': ' + document.body.innerText)
+    await new Promise((resolve) => setTimeout(resolve, 1))
+  }
 }`
 
 const NEXT_PAGE = `(async () => {
   const first = () => document.querySelector('.pins .cid').textContent
   const [start, before] = [performance.now(), first()]
-  document.querySelector('.pages a').click()
+  document.querySelector('.pages :nth-last-child(1 of .button)').click()
   while (first() === before) await new Promise((resolve) => setTimeout(resolve, 1))
   return performance.now() - start
 })()`

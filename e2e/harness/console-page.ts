@@ -1,18 +1,18 @@
 import { peerIdFromBytes } from '@ipfs-cluster/api'
 import { readFileSync } from 'node:fs'
 import { AXE_PATH, chromium } from '../../scripts/tools/browser/index.ts'
-import type { AxeResults, Browser, Page } from '../../scripts/tools/browser/index.ts'
+import type { AxeResults, Browser, Locator, Page } from '../../scripts/tools/browser/index.ts'
 import { rawCid } from './cids.ts'
 
 const AXE = readFileSync(AXE_PATH, 'utf8')
 
-/** Collects what has to be reached, and returns how often Tab has to be pressed. Of radio buttons, only one is a stop. */
+/** Collects what has to be reached, and returns how often Tab has to be pressed. Of radio buttons, only one is a stop, and a date has several. */
 const OBSERVE_FOCUS = `
   scope = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document
   unreached = [...scope.querySelectorAll('a[href], button, input:not([type=radio]), select, textarea, summary')]
     .filter((element) => element.checkVisibility())
   addEventListener('focusin', ({ target }) => (unreached = unreached.filter((element) => element !== target)))
-  unreached.length + 5
+  unreached.length + 12
 `
 
 /** A person's browser at the web console of a peer. Collects what must not happen. */
@@ -51,6 +51,17 @@ export class ConsolePage implements AsyncDisposable {
       .getByRole('navigation', { name: 'IPFS Cluster' })
       .getByRole('link', { name: screen, exact: true })
       .click()
+  }
+
+  /** Drags files or directories from the disk onto an element, with the events of a real drop. */
+  async drop(paths: string[], target: Locator): Promise<void> {
+    await target.scrollIntoViewIfNeeded()
+    const { x, y, width, height } = (await target.boundingBox()) ?? { x: 0, y: 0, width: 0, height: 0 }
+    const session = await this.page.context().newCDPSession(this.page)
+    const drag = { x: x + width / 2, y: y + height / 2, data: { items: [], files: paths, dragOperationsMask: 1 } }
+    for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+      await session.send('Input.dispatchDragEvent', { type, ...drag })
+    await session.detach()
   }
 
   /** Barriers that axe finds on the current screen, in the light and in the dark theme. */

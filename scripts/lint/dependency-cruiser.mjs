@@ -33,7 +33,20 @@ const DIRECTORIES = {
     'rpc'
   ],
   snapshots: ['cache', 'files', 'format', 'tree', 'trust', 'legacy', 'restorer', 'writer', 'run'],
-  ctl: ['output', 'connection', 'arguments', 'wait', 'list', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
+  ctl: [
+    'output',
+    'connection',
+    'arguments',
+    'wait',
+    'list',
+    'pin',
+    'import',
+    'add',
+    'get',
+    'alias',
+    'webdav',
+    'commands'
+  ]
 }
 
 /** The readers of earlier formats. Unless the order of a package lists them, they serve all its directories. */
