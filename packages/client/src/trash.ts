@@ -3,6 +3,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import { listOf } from './decoders.ts'
+import { ApiError } from './errors.ts'
 import { queryOf } from './query.ts'
 import type { Requester } from './requester.ts'
 
@@ -44,12 +45,16 @@ export class TrashClient {
     const query = queryOf({ search: search || undefined, since: since && Math.ceil(since / 1000), limit, cursor })
     return this.#requester.stream('GET', `/trash${query}`, TrashEntry, {
       ...options,
-      onAnswer: (header) =>
+      onAnswer(header) {
+        // A caller that restores the selection would otherwise restore the whole trash.
+        if (query !== '' && header('x-total-count') === undefined)
+          throw new ApiError(501, 'the peer cannot select entries of the trash. Upgrade it, or use another peer')
         onSummary?.({
           total: Number(header('x-total-count') ?? 0),
           silentPeers: header('x-silent-peers')?.split(',') ?? [],
           next: header('x-next-cursor')
         })
+      }
     })
   }
 

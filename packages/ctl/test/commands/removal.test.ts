@@ -201,13 +201,21 @@ describe('trash', () => {
     expect((await alice.rest('GET /trash')).status).toBe(204)
   })
 
-  it('restores only recent removals with --since', async () => {
-    const entry = (cid: string, age: number): unknown =>
-      TrashEntry.toJSON({ ...TrashEntry.zero(), cid: parseCid(cid), removed: new Time(Time.now().seconds - age) })
-    const stream = [entry('bafkqaalb', 7200), entry('bafkqaalc', 60)]
-    await using peer = await cannedPeer((request) => (request === 'GET /trash' ? { stream } : VERSION))
-    await run(`--host ${peer.host} --enc json trash restore --all --since 1h`.split(' '))
-    expect(peer.requests.filter((each) => each.startsWith('POST'))).toEqual(['POST /trash/bafkqaalc/restore'])
+  it('restores nothing if the peer ignores --since', async () => {
+    const stream = [TrashEntry.toJSON({ ...TrashEntry.zero(), cid: parseCid('bafkqaalb'), removed: Time.now() })]
+    await using peer = await cannedPeer((request) => (request === 'GET /trash?since=3600' ? { stream } : VERSION))
+    const { stderr } = await run(`--host ${peer.host} trash restore --all --since 1h`.split(' '))
+    expect(stderr).toContain('the peer cannot select entries of the trash')
+    expect(peer.requests.filter((each) => each.startsWith('POST'))).toEqual([])
+  })
+
+  it('restores only the removals that --since and --search select', async () => {
+    const alice = await served.user()
+    const cids = [await add(alice), await add(alice)]
+    for (const cid of cids) await alice.rest(`DELETE /pins/${cid}`)
+    const command = `trash restore --all --since 1h --search ${cids[1]}`
+    expect(await ctlWithToken(command, alice.token)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
+    expect((await alice.rest('GET /allocations')).lines).toMatchObject([{ cid: cids[1] }])
   })
 
   it.each([
