@@ -80,6 +80,21 @@ describe('a list', () => {
     expect(await pinsOf(peer)).toEqual(before)
   })
 
+  it.each([
+    ['policy', 'gold', /policy/],
+    ['expire_at', '2020-01-31T00:00:00Z', /expir/i],
+    ['expire_at', 'soon', /\(named\): .*invalid/]
+  ])('refuses the %s %s, in a dry run too, unless the command ignores options', async (column, value, reason) => {
+    const before = await pinsOf(peer)
+    const list = `cid,name,${column}\n${first},named,${value}\n`
+    for (const command of ['pin add', 'pin add --dry-run', 'pin set', 'pin set --dry-run']) {
+      const { code, stderr } = await withList(peer, `${command} -`, list)
+      expect([command, code !== 0, stderr]).toEqual([command, true, expect.stringMatching(reason)])
+    }
+    expect(await withList(peer, 'pin rm --dry-run -', list)).toMatchObject({ code: 0 })
+    expect(await pinsOf(peer)).toEqual(before)
+  })
+
   it('renames pins, keeps their other options, and reports each bad row', async () => {
     const before = await pinsOf(peer)
     const list = `CID;Name\n${first};renamed\nnonsense;x\n${inlineCid('absent')};lost\n${second};also\n`

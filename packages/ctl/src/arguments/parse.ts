@@ -86,6 +86,8 @@ export function readContentPath(text: string): string {
 
 /** Hint for a mistyped CID, as the messages of the Go release do not explain it. */
 function hintFor(cid: string): string {
+  const [ofList] = listHint(cid)
+  if (ofList !== undefined) return ofList
   if (!cid.startsWith('Qm') || cid.length === V0_LENGTH) return ERRORS.ERR_BAD_CID.next
   return `a CID that begins with Qm has ${V0_LENGTH} characters, but this CID has ${cid.length}`
 }
@@ -103,4 +105,10 @@ export function parseRedundancy(text: string): Redundancy {
   const level = REDUNDANCIES.find((each) => each === text)
   if (level !== undefined) return level
   throw new ExitError(`error : --redundancy must be one of ${REDUNDANCIES.join(', ')}, not ${JSON.stringify(text)}`)
+}
+
+/** The hint for the name of a list in place of a CID, or none. */
+export function listHint(text: string): string[] {
+  if (!/\.(csv|tsv|jsonl|ndjson)$/i.test(text)) return []
+  return ['To read a list with "pin add", "pin set" or "pin rm", pass it on standard input: `- < FILE`.']
 }

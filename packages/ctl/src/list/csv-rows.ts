@@ -4,6 +4,7 @@ import type { PinChanges } from '@ipfs-cluster/api'
 import { parse } from 'csv-parse'
 import type { CsvError } from 'csv-parse'
 import { readCell } from '../output/csv/cell.ts'
+import { pinLabel } from '../output/pin.ts'
 import { columnName, readOption } from './csv-columns.ts'
 import { quoted, rowsAt, withType } from './row.ts'
 import type { ListedPin, ListOptions, Row } from './row.ts'
@@ -47,11 +48,19 @@ function readRecord(
       `the row has ${cells.length} cells, but the header has ${columns.length}. Put a name with a separator in quotes`
     )
   const target = readTarget(cells[columns.indexOf('cid')] ?? '', list)
+  const readLabeled = (column: string, cell: string): PinChanges => {
+    try {
+      return readOption(column, readCell(cell))
+    } catch (cause) {
+      const label = pinLabel({ cid: target, name: readCell(cells[columns.indexOf('name')] ?? '') })
+      throw new Error(`${label}: ${(cause as Error).message}`, { cause })
+    }
+  }
   let options: PinChanges = {}
   for (const [i, cell] of cells.entries()) {
     const column = columns[i]
-    if (column === undefined) continue
-    const { metadata, ...option } = readOption(column, readCell(cell))
+    if (column === undefined || (list.ignoresOptions === true && column !== 'name')) continue
+    const { metadata, ...option } = readLabeled(column, cell)
     options = { ...options, ...option, ...(metadata && { metadata: { ...options.metadata, ...metadata } }) }
   }
   return withType(cells[columns.indexOf('type')] ?? '', { target, options })

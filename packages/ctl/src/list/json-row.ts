@@ -63,7 +63,8 @@ function clusterPin(fields: JsonObject, options: ListOptions): ListedPin[] {
   const target = typeof cid === 'string' ? readTarget(cid, options) : Pin.fromJSON({ cid }).cid
   if (typeof target !== 'string' && !isDefined(target)) throw new Error('an entry has no CID')
   // A listing prints null for an option without a value, so null must not clear the option.
-  const given = Object.entries(fields).filter(([key, value]) => OPTION_KEYS.has(key) && value !== null)
+  const isRead = (key: string): boolean => (options.ignoresOptions === true ? key === 'name' : OPTION_KEYS.has(key))
+  const given = Object.entries(fields).filter(([key, value]) => isRead(key) && value !== null)
   const changes = pinChangesFromJSON(Object.fromEntries(given))
   if (changes.metadata) changes.metadata = clientMetadata(changes.metadata)
   return withType(typeof type === 'string' ? type : 'pin', { target, options: changes })

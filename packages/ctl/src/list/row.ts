@@ -30,6 +30,8 @@ export type Row = (ListedPin | { readonly error: string }) & { readonly place?: 
 export interface ListOptions {
   /** Accepts paths below a CID, and IPNS names. @default false */
   readonly hasPaths?: boolean
+  /** Reads no option except the name, so that an invalid one is no error. @default false */
+  readonly ignoresOptions?: boolean
   /** Receives the headers of the columns that mean nothing. */
   readonly onIgnored?: ((columns: readonly string[]) => void) | undefined
 }

@@ -1,4 +1,4 @@
-import { BatchResult, cidToText, escapeControls, UNDEFINED_CID, withHint } from '@ipfs-cluster/api'
+import { BatchResult, cidToText, escapeControls, POLICY_KEY, UNDEFINED_CID, withHint } from '@ipfs-cluster/api'
 import type { PinOptions } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
@@ -70,16 +70,23 @@ export async function changeMany(
     status = Math.max(status, as)
     failed++
   }
+  const policyRefusal = policyCheck(client)
   async function* changes(): AsyncGenerator<Change, void, void> {
     for await (const row of rows) {
       if ('error' in row) {
         fail(row, row.error, badRowStatus)
         continue
       }
-      sent.push(row)
       const { target } = row
-      const change = changeOf(typeof target === 'string' ? UNDEFINED_CID : target, row)
-      yield { ...change, ...(isPreview && { dryRun: true }), ...(typeof target === 'string' && { path: target }) }
+      const isPath = typeof target === 'string'
+      const change = { ...changeOf(isPath ? UNDEFINED_CID : target, row), ...(isPath && { path: target }) }
+      const refusal = isPreview || !row.options.metadata?.[POLICY_KEY] ? undefined : await policyRefusal(change)
+      if (refusal !== undefined) {
+        fail(row, `${pinLabel({ cid: target, name: row.options.name ?? '' })}: ${refusal}`, EXIT.refused)
+        continue
+      }
+      sent.push(row)
+      yield { ...change, ...(isPreview && { dryRun: true }) }
     }
   }
   const printer = isPreview
@@ -104,9 +111,31 @@ export async function changeMany(
   progress?.clear()
   output.end()
   const failures = failed === 0 ? '' : ` See the ${countOf(failed, 'error')} above.`
-  if (isPreview) stderr.write(`Would add or change ${changed} of ${countOf(done)}.${failures}\n`)
+  if (isPreview) stderr.write(`Would add or change ${changed} of ${countOf(done + failed)}.${failures}\n`)
   else if (output.isTable && summary !== undefined) stderr.write(`${summary(done)}\n`)
   return status
+}
+
+/**
+ * Returns a function that finds why the policy in a row cannot apply. A cluster without policies stores that key as
+ * plain metadata, as the Go release does, and the pin would get the default replicas. Only its dry run refuses the row.
+ */
+function policyCheck(client: ClusterClient): (change: Change) => Promise<string | undefined> {
+  let lacksPolicies: Promise<boolean> | undefined
+  return async (change) => {
+    // Go peers and the role "user" cannot list the policies.
+    lacksPolicies ??= client.policies.list().then(
+      ({ length }) => length === 0,
+      () => false
+    )
+    if (change.op === 'rm' || !(await lacksPolicies)) return undefined
+    const preview = { ...change, dryRun: true }
+    const [result] =
+      change.path === undefined
+        ? await Array.fromAsync(client.pinBatch([preview]))
+        : [await changeOne(client, preview, 0)]
+    return result?.error?.message
+  }
 }
 
 /** Sends changes in batches. A batch takes only CIDs, so each path ends the batch and gets its own request. */

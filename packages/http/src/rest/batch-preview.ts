@@ -10,11 +10,12 @@ import {
   pinWithOptions,
   POLICY_KEY,
   replicationFailure,
+  Time,
   withPinChanges
 } from '@ipfs-cluster/api'
 import type { BatchResult, Pin, PinChanges } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
-import { notPinned, policyNameOf, withPolicyName } from '@ipfs-cluster/core/internal-do-not-import/state'
+import { isExpired, notPinned, policyNameOf, withPolicyName } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
@@ -49,6 +50,7 @@ async function check({ policies, denylist }: PreviewCluster, pin: Pin, existing:
   const { replicationFactorMin: min, replicationFactorMax: max, metadata } = pin
   const failure = hasFactors(pin) ? replicationFailure(min || max, max || min) : undefined
   if (failure !== undefined) throw new ClusterError('ERR_BAD_REPLICATION_FACTOR', failure)
+  if (isExpired(pin, Time.now())) throw new ClusterError('ERR_EXPIRED', 'the expiry is in the past')
   const policy = metadata?.[POLICY_KEY]
   if (policy && policy !== policyNameOf(existing)) await policies.get(policy)
   if (existing === undefined) await denylist.checkPath(`/ipfs/${cidToText(pin.cid)}`)

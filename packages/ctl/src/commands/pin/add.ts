@@ -100,7 +100,7 @@ ten pins are checked for content.
     }
     const { givenRows } = await import('../../list/given-rows.ts')
     const { changeMany } = await import('../../pin/many.ts')
-    const rows = givenRows(argv, this.context, true)
+    const rows = givenRows(argv, this.context, { hasPaths: true })
     return this.ask(async (client, output) => {
       const options = await withPlacement(client, givenOptions(flags, given), flags, given)
       const changeOf = (cid: CID, row: ListedPin): BatchChange => ({ cid, ...optionsOfRow(row.options, options) })

@@ -67,7 +67,7 @@ the remaining pins, and exits with status 2.
   async #removeAll(argv: readonly string[], options: UnpinOptions): Promise<number> {
     const { givenRows } = await import('../../list/given-rows.ts')
     const { changeMany } = await import('../../pin/many.ts')
-    const rows = givenRows(argv, this.context, true)
+    const rows = givenRows(argv, this.context, { hasPaths: true, ignoresOptions: true })
     return this.ask(async (client, output) => {
       await requireSupport(client, options)
       let kept = 0

@@ -10,7 +10,7 @@ import { readChoice } from '../../arguments/access.ts'
 import { allocationsFlag, refuseTogether, replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import type { ListedPin, Row } from '../../list/row.ts'
 import { pinPrinter } from '../../output/pin.ts'
-import { readCid } from '../../arguments/parse.ts'
+import { listHint, readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
 import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
 import { printWarning } from '../../pin/overwritten.ts'
@@ -77,7 +77,7 @@ remaining pins, and exits with status 2.
     const { argv, flags, given } = this.input(PinSetCommand)
     const requested = readChanges(flags, given)
     let hasOptions = Object.keys(requested).length > 0 || PLACEMENT.some((flag) => given.has(flag))
-    if (!hasOptions && argv.join() !== '-') throw new ExitError(NOTHING_TO_CHANGE)
+    if (!hasOptions && argv.join() !== '-') throw new ExitError(NOTHING_TO_CHANGE, 1, { hints: argv.flatMap(listHint) })
     if (flags['dry-run']) refuseTogether(given, 'dry-run', ['wait'])
     const isMany = areMany(argv)
     if (flags.all && (isMany || argv.length > 0)) throw new ExitError('error : --all cannot be combined with CIDs')
@@ -106,7 +106,7 @@ remaining pins, and exits with status 2.
         return { ...changed, op: 'set', cid: each, skipsEqual: isEmpty || (!isPlaced && statesPlacement(row.options)) }
       }
       const status = await changeMany(client, output, this.context, {
-        rows: flags.all ? allPins(client) : givenRows(argv, this.context, false),
+        rows: flags.all ? allPins(client) : givenRows(argv, this.context),
         changeOf,
         isPreview: flags['dry-run'],
         onResult: ({ pin }) => printWarning(this.context.stderr, pin),
