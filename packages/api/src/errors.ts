@@ -298,7 +298,7 @@ export const ERRORS = {
   /** The requested content is not a UnixFS file or directory. */
   ERR_NOT_UNIXFS: {
     status: 400,
-    next: 'You can download only files and directories. To read other data, run `ipfs dag get` on an IPFS node.'
+    next: 'You can download only files and directories. To download other data, run `ipfs-cluster-ctl get --car CID`.'
   },
   /** A pin name or metadata entry is not valid UTF-8. */
   ERR_NOT_UTF8: {

@@ -29,7 +29,7 @@ export const aliasCheck: ClusterCheck = {
       }
     const fix =
       newest?.reason === TAKEDOWN
-        ? `restore it with "ipfs-cluster-ctl trash restore ${cidToText(newest.cid)}"`
+        ? `restore it with "ipfs-cluster-ctl trash restore ${cidToText(newest.cid)}" unless it was denied, roll back,`
         : 'fix the cause'
     return {
       state: 'warning',
