@@ -49,7 +49,7 @@ describe('the policy form', () => {
   })
 
   it('rejects a malformed rule instead of dropping it', () => {
-    expect(() => policyOfForm(reader({ forbid: 'region us' }))).toThrow('tag=value')
+    expect(() => policyOfForm(reader({ min: '1', max: '2', forbid: 'region us' }))).toThrow('tag=value')
   })
 })
 

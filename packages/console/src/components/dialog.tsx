@@ -64,6 +64,7 @@ export function Dialog<T>({
         }}
         onInput={() => {
           isEdited.current = true
+          setFailure(undefined)
           onInput?.()
         }}
         onKeyDown={(event) => {

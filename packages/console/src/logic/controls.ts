@@ -1,12 +1,12 @@
 /** The flags and commands in the advice of a peer, each with the words for the control that does the same. */
 const CONTROLS: readonly (readonly [RegExp, string])[] = [
   [/repeat the command with a lower --keep[-\w]*(?:, --keep[-\w]*)*/g, 'lower its “Retention”'],
-  [/run "ipfs-cluster-ctl alias rm \S+@(\w+)"/g, 'remove version $1'],
-  [/run "ipfs-cluster-ctl alias rollback \S+"/g, 'roll back'],
-  [/with "ipfs-cluster-ctl alias show (\S+)"/g, 'on the page of the alias $1'],
-  [/with "ipfs-cluster-ctl pin ls \w+"/g, 'on the page of the pin'],
-  [/with "ipfs-cluster-ctl denylist ls"/g, 'under “Policies”'],
-  [/"ipfs-cluster-ctl pin rm --force \w+"/g, '“Unpin” with “Also remove it for all users and aliases”'],
+  [/run "[\w-]+ctl alias rm \S+@([\w-]+)"/g, 'remove version $1'],
+  [/run "[\w-]+ctl alias rollback \S+"/g, 'roll back'],
+  [/with "[\w-]+ctl alias show (\S+)"/g, 'on the page of the alias $1'],
+  [/with "[\w-]+ctl pin ls \w+"/g, 'on the page of the pin'],
+  [/with "[\w-]+ctl denylist ls"/g, 'under “Policies”'],
+  [/"[\w-]+ctl pin rm --force \w+"/g, '“Unpin” with “Also remove it for all users and aliases”'],
   [/\bRepeat the command\b/g, 'Try again'],
   [/ with "ls"/g, ' in the list of files'],
   [/repeat the drain with --to-minimum/g, 'let the pins drop to their minimum of replicas'],

@@ -83,7 +83,7 @@ export function onlyDirectory([first, ...others]: readonly UploadSource[]): Uplo
  *
  * @throws Error if two have the same name
  */
-export function bundle(sources: readonly UploadSource[]): UploadSource {
+function bundle(sources: readonly UploadSource[]): UploadSource {
   const names = sources.map(({ name }) => name)
   const repeated = [...Map.groupBy(names, (name) => name)].find(([, { length }]) => length > 1)
   if (repeated !== undefined) throw new Error(`Two files are named “${repeated[0]}”. Choose only one of them.`)
@@ -93,6 +93,11 @@ export function bundle(sources: readonly UploadSource[]): UploadSource {
     size: sources.reduce((sum, { size }) => sum + size, 0),
     entries: sources.flatMap(({ entries }) => entries.map((entry) => ({ ...entry, name: `files/${entry.name}` })))
   }
+}
+
+/** Returns the only directory, or else a {@link bundle}, even of one file. */
+export function asDirectory(sources: readonly UploadSource[]): UploadSource {
+  return onlyDirectory(sources) ?? bundle(sources)
 }
 
 /** Returns the only source, or else their {@link bundle}. */

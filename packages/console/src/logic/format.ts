@@ -30,7 +30,8 @@ export function counted(count: number, one: string, many: string = `${one}s`): s
 export function formatBytes(bytes: number | bigint): string {
   let value = Number(bytes)
   let unit = -1
-  while (value >= 1000 && unit < SIZES.length - 1) {
+  // From 999.5 on, a value would be shown as 1,000.
+  while (value >= 999.5 && unit < SIZES.length - 1) {
     value /= 1000
     unit++
   }

@@ -8,6 +8,7 @@ import type { UploadSource } from '../logic/dropped.ts'
 import { formatBytes } from '../logic/format.ts'
 import { messageOf, withFactorHint } from '../logic/message.ts'
 import { callerName, client, isRefusal, openClient, untilAccepted } from './api.ts'
+import { findAlias } from './find-alias.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
 import { notify, notifyOfWarning } from './notices.ts'
@@ -124,6 +125,7 @@ async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Pr
     change(id, { state: 'sending', sent: 0 })
     try {
       await checkQuota(source, signal)
+      await checkStillNew(source)
       return await add(id, source, signal)
     } catch (error) {
       // The next attempt checks the login, because the user may have logged in since the request was sent.
@@ -142,6 +144,12 @@ async function checkQuota({ size, params, edit, ignoresQuota }: Job, signal: Abo
     `Not sent: it has ${formatBytes(size)}, but only ${formatBytes(Math.max(0, bytesLeft(user)))} of your quota is free. ` +
       'Remove pins, or ask an administrator to raise the quota. It may still fit if you have stored most of it before.'
   )
+}
+
+/** An upload can wait behind another one that creates its alias, and must not replace that one without a question. */
+async function checkStillNew({ params: { alias }, before }: Job): Promise<void> {
+  if (alias !== undefined && before === undefined && (await findAlias(alias.name)) !== undefined)
+    throw new Error(`Not sent: ${alias.name} has content by now. Click “Retry” to add to it or to replace it.`)
 }
 
 async function add(

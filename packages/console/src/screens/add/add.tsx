@@ -1,4 +1,4 @@
-import { parseTypedPath } from '@ipfs-cluster/api'
+import { cidToText, parseTypedPath } from '@ipfs-cluster/api'
 import type { AddParams, Alias } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -6,15 +6,17 @@ import { ActionForm } from '../../components/action-button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Card, Heading } from '../../components/layout.tsx'
 import { Usage } from '../../components/usage.tsx'
-import { asOne } from '../../logic/dropped.ts'
+import { newestVersion } from '../../logic/aliases.ts'
+import { asDirectory } from '../../logic/dropped.ts'
 import type { UploadSource } from '../../logic/dropped.ts'
 import { formText } from '../../logic/form-text.ts'
 import { withFactorHint } from '../../logic/message.ts'
 import { client } from '../../state/api.ts'
+import { findAlias } from '../../state/find-alias.ts'
 import { notifyOfWarning } from '../../state/notices.ts'
 import { cancelUpload, retryUpload, startUpload, uploads } from '../../state/uploads.ts'
 import type { Job, Upload } from '../../state/uploads.ts'
-import { deploy, findAlias, ReplacedVersion } from '../aliases/deployment.tsx'
+import { deploy, ReplacedVersion } from '../aliases/deployment.tsx'
 import { AddOptionFields, addParamsOf, NO_OPTIONS } from './add-options.tsx'
 import type { AddOptions } from './add-options.tsx'
 import { DropZone } from './drop-zone.tsx'
@@ -35,8 +37,8 @@ export function AddScreen(): JSX.Element {
     }
     if (params.alias === undefined) return start(...chosen.map((source) => ({ ...source, params, chosen: [source] })))
     const alias = await findAlias(params.alias.name)
-    if (alias !== undefined) return setUnconfirmed({ alias, chosen, params, start })
-    start({ ...asOne(chosen), params: { ...params, alias: { ...params.alias, ifSeen: 'none' } }, chosen })
+    if (alias !== undefined) return setUnconfirmed({ alias, isFile: await isFile(alias), chosen, params, start })
+    start({ ...asDirectory(chosen), params: { ...params, alias: { ...params.alias, ifSeen: 'none' } }, chosen })
   }
   const retry = async (failed: Upload): Promise<void> =>
     failed.chosen === undefined ? retryUpload(failed) : begin(failed.chosen, failed)
@@ -55,6 +57,13 @@ export function AddScreen(): JSX.Element {
       {unconfirmed && <UploadToAlias {...unconfirmed} onClose={() => setUnconfirmed(undefined)} />}
     </>
   )
+}
+
+/** False if the content cannot be read now. The dialog then shows the reason. */
+async function isFile(alias: Alias): Promise<boolean> {
+  const root = newestVersion(alias)?.cid
+  const stat = root && (await client.value.contentStat(cidToText(root)).catch(() => undefined))
+  return stat?.type === 'file'
 }
 
 function PinForm({ options }: { options: AddOptions }): JSX.Element {

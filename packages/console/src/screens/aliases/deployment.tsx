@@ -1,6 +1,5 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Alias, NewAliasVersion } from '@ipfs-cluster/api'
-import { hasCode } from '@ipfs-cluster/client'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { Checkbox } from '../../components/fields.tsx'
@@ -13,17 +12,6 @@ import { take } from '../../logic/take.ts'
 import { caller, can, client } from '../../state/api.ts'
 import { notifyOfWarning } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-
-/** Loads an alias. Undefined if it does not exist, or has no content that a version could replace. */
-export async function findAlias(name: string): Promise<Alias | undefined> {
-  try {
-    const alias = await client.value.aliases.get(name)
-    return newestVersion(alias) && alias
-  } catch (error) {
-    if (hasCode(error, 'ERR_UNKNOWN_ALIAS')) return undefined
-    throw error
-  }
-}
 
 /**
  * Pins content as a version.
@@ -45,7 +33,10 @@ export function ReplacedVersion({ alias }: { alias: Alias }): JSX.Element | null
   // A rollback can bring the content of an edit back.
   const edit = alias.versions.find((each) => each.isEdit === true && each.cid.equals(cid))
   const isForeign = alias.writers.length > 0 && author !== (caller.value?.name ?? '')
-  const work = edit === undefined ? `the version of ${author || 'an operator'}` : `the edits (latest: ${edit.name})`
+  const work =
+    edit === undefined
+      ? `the version of ${author || 'an operator'}`
+      : `the files that were edited since the last deployment (latest: ${edit.name})`
   const facts = [utcTime(created), size === undefined ? '' : formatBytes(size), name].filter(Boolean).join(', ')
   return (
     <>
@@ -54,7 +45,7 @@ export function ReplacedVersion({ alias }: { alias: Alias }): JSX.Element | null
         until retention removes that version.
       </p>
       {(edit !== undefined || isForeign) && (
-        <Checkbox label={`Also replace ${plainText(work, 120)}`} name="force" isRequired />
+        <Checkbox label={`Also replace ${plainText(work, 160)}`} name="force" isRequired />
       )}
     </>
   )

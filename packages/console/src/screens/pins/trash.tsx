@@ -106,7 +106,9 @@ export function TrashScreen(): JSX.Element {
           {({ next }) => (
             <>
               {entries.length === 0 ? (
-                <Empty icon={Trash2}>{isWhole ? 'The trash is empty.' : 'No removed pins found.'}</Empty>
+                <Empty icon={Trash2}>
+                  {isWhole ? 'The trash is empty.' : `No ${total > 0 ? 'further ' : ''}removed pins found.`}
+                </Empty>
               ) : (
                 <Table
                   rows={entries}
