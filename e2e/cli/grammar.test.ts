@@ -35,7 +35,7 @@ const SHARED_FLAGS =
   cid count default dry-run embedded-ipfs enc encrypt expire-in file forbid force gateway if keep max-bytes max-in-progress max-pins
   metadata mode name peer peers policy print-only quiet redundancy replication replication-max replication-min require revoke
   role secrets since spread status stop-with-stdin storage tag to unpin user wait wait-timeout watch
-  by consensus local filter no-status wait-limit keep-daily keep-monthly keep-weekly keep-yearly`)
+  by consensus limit search local filter no-status wait-limit keep-daily keep-monthly keep-weekly keep-yearly`)
 
 /** The letters of flags. In the Go release, some have a second meaning. */
 const LETTERS: Record<string, Record<string, string>> = {

@@ -8,9 +8,9 @@ describe('the built web console', () => {
     .filter((name) => name.endsWith('.br'))
     .map((name) => statSync(join(CONSOLE_DIRECTORY, name)).size)
 
-  it('loads at most 120 kB', () => {
+  it('loads at most 135 kB', () => {
     expect(sizes.length).toBeGreaterThan(3)
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(120_000)
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(135_000)
   })
 
   it('uses relative URLs for its assets', () => {

@@ -90,7 +90,7 @@ it('exempts only the parameters of the Go release, and those that declare a mean
     new Set(
       `local filter cids name mode replication replication-min replication-max shard-size user-allocations expire-at
       expire-in meta-<key> meta-policy pin-update origins stream-channels format layout chunker hash cid-version raw-leaves
-      wrap-with-directory recursive hidden progress shard nocopy no-pin last-event-id cursor`.split(/\s+/)
+      wrap-with-directory recursive hidden progress shard nocopy no-pin last-event-id cursor path`.split(/\s+/)
     )
   )
 })
