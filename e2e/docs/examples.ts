@@ -77,11 +77,6 @@ export function isRunHere({ page, machines, code, notRun }: Example): boolean {
   return !(page === 'docs/how-to/embedding.md' && EMBEDDING.test(code))
 }
 
-/** True for scripts that run in a network namespace without a peer: the reproductions, some of which use multicast. */
-export function isIsolated({ page }: Example): boolean {
-  return page.startsWith('docs/upstream/')
-}
-
 /** Pattern for the output of an example, in which `…` matches any text. Matches everything if the page shows none. */
 export function outputPattern({ output = '…' }: Example): RegExp {
   const literals = output.trim().split('…')

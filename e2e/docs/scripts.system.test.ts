@@ -7,7 +7,7 @@ import { unpackFixtures } from '../../packages/lib/go-datastores/test-suites/fix
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
-import { findExamples, isIsolated, isRunHere, outputPattern } from './examples.ts'
+import { findExamples, isRunHere, outputPattern } from './examples.ts'
 import { runScript, temporaryProject } from './scripts.ts'
 
 /** Creates the files that the examples of a page read, in their working directory. */
@@ -47,7 +47,7 @@ afterAll(async () => {
   compileCache[Symbol.dispose]()
 })
 
-const examples = findExamples('ts', 'js').filter((example) => isRunHere(example) && !isIsolated(example))
+const examples = findExamples('ts', 'js').filter(isRunHere)
 
 it.each(examples)('runs $place', async (example) => {
   using project = temporaryProject()

@@ -56,7 +56,7 @@ needs('kubo').describe('an embedded IPFS node and a Kubo node', () => {
   })
 })
 
-/** Repeats a stalled pin as a cluster peer does, since Kubo can drop its only provider (docs/upstream/bitswap-session.md). */
+/** Repeats a stalled pin as a cluster peer does, since Kubo can drop its only provider (docs/upstream/README.md). */
 async function pinOnKubo(rpc: string, cid: string): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const signal = AbortSignal.timeout(STALL_TIMEOUT)

@@ -53,7 +53,7 @@ needs('go-release', 'kubo').describe('a Raft cluster of one of our peers and two
       }
     })
 
-    // docs/upstream/raft-command-reuse.md
+    // docs/upstream/README.md
     it(`${isGoLeader ? 'shows' : 'avoids'} fields that Go peers inherit from the previous pin`, async () => {
       const cid = rawCid('direct').toString()
       await pin(cluster.at(0), rawCid('recursive'), { name: 'first', 'meta-a': '1' })

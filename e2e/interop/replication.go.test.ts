@@ -37,7 +37,7 @@ needs('go-release').describe('pins with two to three replicas on three TypeScrip
 
   it('have exactly three replicas after the peers restart', async () => {
     for (const peer of cluster.peers.slice(3)) await cluster.join(peer)
-    // The Go peer that returns may keep a surplus replica (docs/upstream/recover-at-start.md).
+    // The Go peer that returns may keep a surplus replica (docs/upstream/README.md).
     const others = cluster.peers.slice(0, 4)
     const hasThree = ({ allocations, live }: Replicas): boolean => allocations.length === 3 && live === 3
     for (const asked of cluster.peers) {

@@ -113,7 +113,7 @@ export class Blocks {
   /**
    * Fetches a block through Helia, which verifies and stores it. Helia drops a want for all of its callers when one of
    * them aborts, or when the block is stored locally, so a single request could wait forever
-   * (docs/upstream/helia-wants.md).
+   * (docs/upstream/README.md).
    */
   async #fetch(cid: CID, options: AbortOptions): Promise<Uint8Array> {
     for (let attempt = 1; ; attempt++) {

@@ -314,7 +314,7 @@ export class HeliaConnector implements IpfsConnector {
       }
     }
     for await (const { cid, type } of this.#roots.list(options)) await mark(cid, type === 'recursive', true)
-    // `helia.pins.isPinned` alone misses blocks (docs/upstream/helia-pins.md).
+    // `helia.pins.isPinned` alone misses blocks (docs/upstream/README.md).
     for await (const { cid, depth } of this.#helia.pins.ls(options)) await mark(cid, depth !== 0, false)
   }
 

@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 const PLACEHOLDER = '/nonexistent/home'
 
 /**
- * Imports modules that call `os.homedir()` when they load, as oclif does (docs/upstream/oclif-core.md). That call
+ * Imports modules that call `os.homedir()` when they load, as oclif does (docs/upstream/README.md). That call
  * throws for a user with neither `HOME` nor an entry in `/etc/passwd`, as in many containers, so `HOME` has a
  * placeholder during the import.
  *

@@ -28,7 +28,7 @@ export function metadataOfField(name: string): FileMetadata {
 
 /**
  * Encodes metadata as the last fields of a UnixFS message; empty if there is none. `ipfs-unixfs` can encode neither:
- * it omits the modes 0644 and 0755, which Kubo stores, and corrupts times after 2038 (docs/upstream/protons-uint64.md).
+ * it omits the modes 0644 and 0755, which Kubo stores, and corrupts times after 2038 (docs/upstream/README.md).
  */
 export function encodeMetadata({ mode = 0, mtime }: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
   const permissions = ((mode & 0xc0_0000) >> 12) | ((mode & 0x10_0000) >> 11) | (mode & 0o777)

@@ -6,7 +6,7 @@ import type { NetworkInit } from '../interface.ts'
 import { messageId } from '../message-id.ts'
 import { trustsAll } from '../trust.ts'
 
-/** Gossipsub with public members that its types lack (docs/upstream/gossipsub-types.md). */
+/** Gossipsub with public members that its types lack (docs/upstream/README.md). */
 export interface ValidatingGossipSub extends GossipSub {
   reportMessageValidationResult(msgId: string, propagationSource: string, acceptance: TopicValidatorResult): void
   publish(topic: string, data?: Uint8Array, options?: PublishOpts): Promise<PublishResult>

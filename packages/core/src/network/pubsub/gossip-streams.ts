@@ -50,7 +50,7 @@ interface Outbound {
 /**
  * Gossipsub that survives the loss of one of several connections to a peer. The library keeps one stream per peer and
  * direction: it never replaces a lost outbound stream, and forgets the peer when its inbound stream breaks
- * (docs/upstream/gossipsub-streams.md).
+ * (docs/upstream/README.md).
  *
  * The library also waits for each new stream, and for each dial of a peer exchange, before it does other work. Both
  * therefore run in the background here, so that a peer that does not respond delays no other.

@@ -8,7 +8,7 @@ import type { Screen } from './cell.ts'
 /** Minimum width of paragraphs beside their labels. With less space, they are printed below the labels. */
 const MIN_PARAGRAPH_WIDTH = 24
 
-/** Maximum number of rows, and of characters per cell, passed to cli-table3 (docs/upstream/cli-table3.md). */
+/** Maximum number of rows, and of characters per cell, passed to cli-table3 (docs/upstream/README.md). */
 const MAX_SIZE = 1000
 
 const BORDERS =

@@ -57,7 +57,7 @@ export class NodeBuilder {
     return Object.assign(block, { size, fileSize })
   }
 
-  /** An inner node of a file. `ipfs-unixfs` would corrupt sizes from 2 to 4 GiB (docs/upstream/protons-uint64.md). */
+  /** An inner node of a file. `ipfs-unixfs` would corrupt sizes from 2 to 4 GiB (docs/upstream/README.md). */
   inner(children: readonly DagNode[]): BuiltNode {
     const total = children.reduce((sum, { fileSize }) => sum + fileSize, 0)
     const blockSizes = children.flatMap(({ fileSize }) => [0x20, ...varintOf(fileSize)])

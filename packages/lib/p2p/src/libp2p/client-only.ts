@@ -6,7 +6,7 @@ interface TopologyRegistrar {
 
 /**
  * Creates a libp2p service that uses its protocol, but does not serve it. The server of `@libp2p/autonat` closes the
- * connection of each peer that sends it a request (docs/upstream/autonat-server.md).
+ * connection of each peer that sends it a request (docs/upstream/README.md).
  */
 export function clientOnly<Components extends { registrar: TopologyRegistrar }, Service>(
   create: (components: Components) => Service

@@ -86,7 +86,7 @@ async function abortIfSilent(connection: Connection, timeout: number): Promise<v
   }
 }
 
-/** The stream below the muxer. libp2p has no public way to observe its traffic (docs/upstream/stale-connections.md). */
+/** The stream below the muxer. libp2p has no public way to observe its traffic (docs/upstream/README.md). */
 function transportOf(connection: Connection): MessageStream | undefined {
   return (connection as { maConn?: MessageStream }).maConn
 }

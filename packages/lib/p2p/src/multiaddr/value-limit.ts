@@ -8,7 +8,7 @@ let isLimited = false
 /**
  * Makes `@multiformats/multiaddr` reject long peer IDs and certificate hashes in this process, also inside of libp2p.
  * Base58 takes quadratic time, so one address from another peer could block the event loop for minutes
- * (docs/upstream/multiaddr-base58.md). Call it before any address from outside is decoded.
+ * (docs/upstream/README.md). Call it before any address from outside is decoded.
  */
 export function limitMultiaddrValues(): void {
   if (isLimited) return

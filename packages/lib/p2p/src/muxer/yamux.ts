@@ -15,7 +15,7 @@ const CONTROL_FRAME_SIZE = 12
  */
 const BULK_WINDOW = { bytesPerMillisecond: 32 << 10, max: 4 << 20 }
 
-/** The members of the library's stream that its options cannot set (docs/upstream/yamux-initial-window.md). */
+/** The members of the library's stream that its options cannot set (docs/upstream/README.md). */
 interface YamuxWindow {
   recvWindow: number
   /** Milliseconds; -1 until the first ping has returned. */
@@ -86,7 +86,7 @@ export function ping(muxer: PingingMuxer): void {
 
 /**
  * Makes yamux drop its control frames once the connection is closed for writing. It sends the first frame of a stream in
- * a microtask, where the error would end the process (docs/upstream/yamux-closed-connection.md).
+ * a microtask, where the error would end the process (docs/upstream/README.md).
  */
 function guard(connection: MessageStream): MessageStream {
   const send: MessageStream['send'] = (frame) => {

@@ -150,7 +150,7 @@ export class Bitswap implements Startable {
   /**
    * Sends a cancellation, which has no other effect, to wake up silent peers. If this peer has restarted without
    * closing its connection, the next want of a Go peer fails on the old stream. The Go peer then requests nothing more
-   * until it receives a message (docs/upstream/bitswap-unresponsive.md).
+   * until it receives a message (docs/upstream/README.md).
    */
   #remind(): void {
     const entry = { cid: hashBlock(new Uint8Array(0)).cid, kind: 'block', cancel: true, sendDontHave: false } as const
