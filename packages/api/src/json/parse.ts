@@ -1,5 +1,4 @@
 import { isStackOverflow, LIMITS } from '../limits.ts'
-import { parseEscapedKeys } from './escaped-keys.ts'
 import type { JsonValue } from './value.ts'
 
 /** Third parameter of a reviver, with the source text of the value. TypeScript has no type for it yet. */
@@ -14,15 +13,14 @@ const INTEGER = /^-?\d+$/
 
 /**
  * Parses JSON; an integer that a double cannot hold becomes a bigint. As fast as `JSON.parse` for a document without a
- * number of 16 digits and without a backslash. (Engines without source text access, older than 2025, return the nearest
- * double.)
+ * number of 16 digits. (Engines without source text access, older than 2025, return the nearest double.)
  *
  * @throws SyntaxError when the text is not JSON
  */
 export function parseJSON(text: string): JsonValue {
   const reviver = LONG_DIGITS.test(text) && LONG_NUMBER.test(text) ? reviveInteger : undefined
   try {
-    return text.includes('\\') ? parseEscapedKeys(text, reviver) : (JSON.parse(text, reviver) as JsonValue)
+    return JSON.parse(text, reviver) as JsonValue
   } catch (cause) {
     throw isStackOverflow(cause) ? new SyntaxError(`the JSON is nested more than ${LIMITS.nesting} levels deep`) : cause
   }
