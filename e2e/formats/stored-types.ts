@@ -51,7 +51,7 @@ export function storedTypes(): StoredType[] {
     declared('ledger:members', 'core/src/members/peer-table', 'KnownMember'),
     declared('ledger:scrub', 'core/src/controllers/scrub', 'ScrubProgress'),
     declared('ledger:status', 'core/src/tracker/queue/retry-store', 'FailureRecord'),
-    declared('ledger:storage', 'core/src/health/forecast', 'Sample'),
+    declared('ledger:storage', 'core/src/health/storage/forecast', 'Sample'),
     declared('ledger:trash', 'core/src/tracker/trash/entry', 'LocalEntry'),
     declared('ledger:volunteer', 'core/src/tracker/volunteer/ledger', 'LedgerEntry'),
     inDirectory('ledger:webhooks', fieldsOf(WebhookDeliveries)),

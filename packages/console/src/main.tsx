@@ -3,9 +3,9 @@ import { render } from 'preact'
 import { App } from './app.tsx'
 import { installGuards } from './state/guards.ts'
 import { followChanges } from './state/live.ts'
-import { completeOidcLogin } from './state/oidc.ts'
+import { completeOidcLogin } from './state/login/oidc.ts'
 import { loadTheme } from './state/theme.ts'
-import { redeemTicket } from './state/ticket.ts'
+import { redeemTicket } from './state/login/ticket.ts'
 import './style.css'
 
 loadTheme()

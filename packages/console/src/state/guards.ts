@@ -1,6 +1,6 @@
 import { callerName } from './api.ts'
 import { failureOf, notices, notify } from './notices.ts'
-import { isUploading } from './uploads.ts'
+import { isUploading } from './uploads/uploads.ts'
 
 /** Installs the protections that hold for every control of the page. */
 export function installGuards(): void {

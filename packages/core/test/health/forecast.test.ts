@@ -3,8 +3,8 @@ import type { Overview, PeerOverview, StorageForecast } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import * as fc from 'fast-check'
-import { DAY, usableSpace } from '../../src/health/forecast.ts'
-import { StorageHistory } from '../../src/health/storage-history.ts'
+import { DAY, usableSpace } from '../../src/health/storage/forecast.ts'
+import { StorageHistory } from '../../src/health/storage/storage-history.ts'
 
 const GB = 1e9
 const LIMIT = 1000 * GB

@@ -6,7 +6,7 @@ import { Names } from '../../components/lists/bulk-bar.tsx'
 import { newestVersion } from '../../logic/aliases.ts'
 import { asDirectory, asOne, onlyDirectory } from '../../logic/dropped.ts'
 import type { UploadSource } from '../../logic/dropped.ts'
-import type { Job } from '../../state/uploads.ts'
+import type { Job } from '../../state/uploads/uploads.ts'
 import { ReplacedFiles, ReplacedVersion } from '../aliases/deployment.tsx'
 
 const MODES = {

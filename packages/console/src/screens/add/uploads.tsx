@@ -9,8 +9,8 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { formatBytes, formatShare } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
 import { linkTo } from '../../state/route.ts'
-import { cancelUpload, canRetry, retryUpload } from '../../state/uploads.ts'
-import type { Upload } from '../../state/uploads.ts'
+import { cancelUpload, canRetry, retryUpload } from '../../state/uploads/uploads.ts'
+import type { Upload } from '../../state/uploads/uploads.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
 interface UploadsProps {

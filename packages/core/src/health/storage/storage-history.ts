@@ -1,8 +1,8 @@
 import { factorsOf, REDUNDANCY_CODES, storageLimitOf, storingPeers } from '@ipfs-cluster/api'
 import type { Factors, IpfsRepoStat, Overview, PeerId, Policy, StorageForecast } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { Ledger } from '../state/index.ts'
-import type { LedgerStore } from '../state/index.ts'
+import { Ledger } from '../../state/index.ts'
+import type { LedgerStore } from '../../state/index.ts'
 import { DAY, forecastStorage, WINDOW } from './forecast.ts'
 import type { PeerStorage, Sample, Spread } from './forecast.ts'
 

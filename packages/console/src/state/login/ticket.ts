@@ -1,5 +1,5 @@
-import { messageOf } from '../logic/message.ts'
-import { client, isRefusal, startSession } from './api.ts'
+import { messageOf } from '../../logic/message.ts'
+import { client, isRefusal, startSession } from '../api.ts'
 import { loginFailure } from './oidc.ts'
 
 const USED = 'This link was used or has expired. Run ipfs-cluster-ctl console again.'

@@ -1,7 +1,7 @@
 import type { OidcLogin } from '@ipfs-cluster/api'
 import { signal } from '@preact/signals'
-import { messageOf } from '../logic/message.ts'
-import { client, startSession } from './api.ts'
+import { messageOf } from '../../logic/message.ts'
+import { client, startSession } from '../api.ts'
 
 const STORED_LOGIN = 'ipfs-cluster.login'
 
