@@ -96,7 +96,12 @@ export const selection: QueryGroup<Selection | undefined> = {
         '`largest` always does, and puts pins of unknown size last. Selecting or sorting by size omits shards'
     }
   ],
-  read: readSelection
+  read: (query) =>
+    readSelection(query, {
+      order: readChoice(query, 'order', ORDERS),
+      limit: readLimit(query),
+      cursor: getText(query, 'cursor')
+    })
 }
 
 const PAGING = ['limit', 'cursor', 'order']
@@ -104,7 +109,7 @@ const PAGING = ['limit', 'cursor', 'order']
 /** Like {@link selection}, for a route that has neither pages nor an order. */
 export const unpagedSelection: QueryGroup<Selection | undefined> = {
   parameters: selection.parameters.filter(({ name }) => !PAGING.includes(name)),
-  read: readSelection
+  read: (query) => readSelection(query, { order: 'key', limit: undefined, cursor: '' })
 }
 
 /**
@@ -119,10 +124,10 @@ export function viewFor(cluster: Cluster, { owner }: Pick<Selection, 'owner'> = 
   throw new ClusterError('ERR_FORBIDDEN', 'the role "user" can access only its own pins. Omit the parameter owner')
 }
 
-function readSelection(query: QueryParams): Selection | undefined {
-  const order = readChoice(query, 'order', ORDERS)
-  const limit = readLimit(query)
-  const cursor = getText(query, 'cursor')
+function readSelection(
+  query: QueryParams,
+  { order, limit, cursor }: { order: Order; limit: number | undefined; cursor: string }
+): Selection | undefined {
   const filter = readFilter(query, order === 'largest')
   if (order !== 'key' && order !== 'largest' && limit === undefined) {
     throw new ClusterError('ERR_BAD_REQUEST', `order=${order} requires a limit`)
