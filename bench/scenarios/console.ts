@@ -16,7 +16,8 @@ import { median } from '../lib/statistics.ts'
 type Page = ConsolePage['page']
 
 const MIB = 1 << 20
-const SIZES = { small: [1000], full: [100_000], large: [1_000_000] }
+/** An eleventh of the pins goes to the trash. */
+const SIZES = { small: [1100], full: [110_000], large: [1_100_000] }
 const UPLOAD_MIB = { small: 16, full: 1024, large: 3072 }
 /** Pages of the pinset that are opened one after the other, and those after which memory is measured first. */
 const PAGES = 50
@@ -42,7 +43,7 @@ const SCREENS = [
 
 const pinset = importedPeer({ name: 'console', sizes: SIZES, isHeld: true, measure: measurePinset })
 
-/** The web console in a browser: a large pinset with a tenth of it in the trash, and the upload of a large file. */
+/** The web console in a browser: a large pinset and trash, and the upload of a large file. */
 export const webConsole: Scenario = {
   name: 'console',
   async run(context) {
@@ -93,12 +94,12 @@ async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
   ]
 }
 
-/** Removes the first tenth of the pins. */
+/** Removes the first eleventh of the pins. */
 async function fillTrash(peer: Peer, count: number): Promise<void> {
   const { code, stderr } = await peer.ctlWithInput(
     [...cidTexts('state', count)]
       .sort()
-      .slice(0, count / 10)
+      .slice(0, count / 11)
       .join('\n'),
     ['pin', 'rm', '--no-status', '-']
   )

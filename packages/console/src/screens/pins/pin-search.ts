@@ -23,11 +23,19 @@ export function hidesShards({ state, peer }: Filters): boolean {
   return state === '' && peer === ''
 }
 
+interface PageRequest {
+  readonly cursor: string
+  readonly signal: AbortSignal
+  /** See `FailureOptions.isQuick`. */
+  readonly isQuick?: boolean
+}
+
 /** Loads a page. A search that looks like the start of a CID matches the names if no CID starts with it. */
-export async function loadPins(filters: Filters, cursor: string, signal: AbortSignal): Promise<PinPage> {
+export async function loadPins(filters: Filters, request: PageRequest): Promise<PinPage> {
+  const { cursor, signal } = request
   const options = pageOptionsOf(filters)
   const cidPrefix = CID_START.exec(filters.search)?.[1]
-  if (filters.state === 'failed') return loadFailedPage({ ...options, ...(cidPrefix && { cidPrefix }) }, cursor, signal)
+  if (filters.state === 'failed') return loadFailedPage({ ...options, ...(cidPrefix && { cidPrefix }) }, request)
   const load = async (selection: PageOptions): Promise<PinPage> => {
     const paged = { ...selection, ...(cursor !== '' && { cursor }) }
     return {
@@ -44,10 +52,13 @@ export async function loadPins(filters: Filters, cursor: string, signal: AbortSi
  * Loads failed pins, which are few, so the page selects among them itself. Their cursor is a position. A listing by
  * status includes only the peers that failed, so a second request loads the complete statuses.
  */
-async function loadFailedPage(options: PageOptions, cursor: string, signal: AbortSignal): Promise<PinPage> {
+async function loadFailedPage(
+  options: PageOptions,
+  { cursor, signal, isQuick = false }: PageRequest
+): Promise<PinPage> {
   const start = Number.parseInt(cursor) || 0
   const end = start + PAGE_SIZE
-  const failures = await loadFailures(signal, end + 1, (pin) => isSelected(pin, options))
+  const failures = await loadFailures(signal, { count: end + 1, isWanted: (pin) => isSelected(pin, options), isQuick })
   const cids = failures.slice(start, end).map(({ cid }) => cid)
   const items = cids.length === 0 ? [] : await take(client.value.statusOf(cids, { signal }))
   return { items, ...(failures.length > end && { next: String(end) }) }

@@ -15,6 +15,7 @@ import { usePeerNames, usePolicyNames, useSilentPeers, useUserNames } from '../.
 import { goTo, linkTo, route } from '../../state/route.ts'
 import { useSelection } from '../../state/selection.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
+import type { Loaded } from '../../state/use-loaded.ts'
 import { PIN_ACTIONS } from './bulk-actions.tsx'
 import type { SelectedPin } from './bulk-actions.tsx'
 import { FILTERS, hidesShards, loadPins } from './pin-search.ts'
@@ -37,7 +38,15 @@ export function PinsScreen(): JSX.Element {
   const isFiltered = Object.values(filters).some((value) => value !== '')
   const cursor = query.get('cursor') ?? ''
   const linkOf = (page: string): string => linkTo('pins', '', { ...filters, cursor: page })
-  const loaded = useLoaded((signal) => loadPins(filters, cursor, signal), [client.value, linkOf(cursor)])
+  const keys = [client.value, linkOf(cursor)]
+  const complete = useLoaded((signal) => loadPins(filters, { cursor, signal }), keys)
+  const quick = useLoaded(
+    async (signal) => (filters.state === 'failed' ? loadPins(filters, { cursor, signal, isQuick: true }) : undefined),
+    keys,
+    { pause: Infinity }
+  )
+  const isPartial = !hasArrived(complete) && complete.error === undefined && hasArrived(quick)
+  const loaded = isPartial ? quick : complete
   const { items: pins = [], options } = loaded.value ?? {}
   // Statuses include no sizes or owners. A second request loads them afterward, so that they do not delay a search.
   const { value: sizes = [] } = useLoaded(
@@ -77,7 +86,7 @@ export function PinsScreen(): JSX.Element {
           {can('cluster:read') && <FilterFields filters={filters} />}
           {isFiltered && <a href={linkTo('pins')}>Show all pins</a>}
           <span class="loading" role="status">
-            {loaded.isOutdated === true && 'Loading…'}
+            {isPartial ? 'Checking whether the IPFS nodes have lost pins…' : loaded.isOutdated === true && 'Loading…'}
           </span>
         </div>
         {filters.state === 'failed' && <SilentPeers peers={silent} lack="failed pins" />}
@@ -88,7 +97,7 @@ export function PinsScreen(): JSX.Element {
               {items.length === 0 ? (
                 <Empty icon={Inbox}>
                   {isFiltered || cursor !== ''
-                    ? 'No pins found.'
+                    ? `No pins found${isPartial ? ' so far' : ''}.`
                     : 'There are no pins yet. Upload a file, or pin content by its CID.'}
                 </Empty>
               ) : (
@@ -106,6 +115,10 @@ export function PinsScreen(): JSX.Element {
       </Card>
     </>
   )
+}
+
+function hasArrived({ value, isOutdated }: Loaded<unknown>): boolean {
+  return value !== undefined && isOutdated !== true
 }
 
 function search(filters: Filters, text: string): void {
