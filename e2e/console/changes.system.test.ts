@@ -93,27 +93,28 @@ needs('chromium').describe('a change in the console', () => {
     await site.dialog.getByLabel(/^Also replace the files that were edited/).check()
     await site.api.aliases.edit('www', { action: 'remove', path: '1' })
     await site.submit('Replace')
-    await site.shows(/has edited a path in version 4|has changed|newest version/)
+    await site.button('Retry second').waitFor()
+    expect(await site.versionCount('www')).toBe(4)
     await site.button('Retry second').click()
     await site.dialog.getByLabel(/latest: remove 1/).check()
     await site.submit('Replace')
     await until(async () => (await site.filesOf('www'))['index.html'] === 'second')
   })
 
-  it('asks before an upload replaces the one that it has waited for, and makes a directory of one file', async () => {
+  it('asks before an upload replaces the one that it has waited for', async () => {
     const { promise: isReleased, resolve: release } = Promise.withResolvers<void>()
     await site.page.route('**/add?*', (route) => isReleased.then(() => route.continue()))
     await openAdd('slow')
-    for (const name of ['one', 'two']) {
-      await drop(site.write({ [name]: name }))
-      await site.button(`Cancel or hide ${name}`).waitFor()
-    }
+    await drop(site.write({ one: 'one', more: 'more' }))
+    await site.button('Cancel or hide one and 1 other').waitFor()
+    await drop(site.write({ two: 'two' }))
+    await site.button('Cancel or hide two').waitFor()
     release()
     await site.shows('Not sent: slow has content by now')
     await site.button('Retry two').click()
     await site.submit('Add')
     await until(async () => (await site.versionCount('slow')) === 2)
-    expect(await site.filesOf('slow')).toEqual({ one: 'one', two: 'two' })
+    expect(await site.filesOf('slow')).toEqual({ one: 'one', more: 'more', two: 'two' })
   })
 
   it('shows the preview of a retention although Enter is pressed again', async () => {

@@ -72,6 +72,7 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
         await page
           .getByLabel('Choose files')
           .setInputFiles({ name: text, mimeType: 'text/html', buffer: Buffer.from(text) })
+        if (text === 'second') await shows('The alias is a single file.').then(() => use(inDialog('Replace')))
         await until(async () => (await siteContent()) === text)
       }
       await open('Aliases')
@@ -108,7 +109,7 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       await page.getByRole('alert').getByText('The action failed for 1 of 2 pins.').waitFor()
       await page
         .getByRole('alert')
-        .getByText(/first: .*alias/)
+        .getByText(/first.*: .*alias/)
         .waitFor()
       await shows('1 pin selected')
       expect((await Array.fromAsync(client.allocations())).map(({ name }) => name)).not.toContain(HOSTILE)

@@ -7,7 +7,7 @@ import { Dialog } from '../../components/dialog.tsx'
 import { Card, Heading } from '../../components/layout.tsx'
 import { Usage } from '../../components/usage.tsx'
 import { newestVersion } from '../../logic/aliases.ts'
-import { asDirectory } from '../../logic/dropped.ts'
+import { asOne } from '../../logic/dropped.ts'
 import type { UploadSource } from '../../logic/dropped.ts'
 import { formText } from '../../logic/form-text.ts'
 import { withFactorHint } from '../../logic/message.ts'
@@ -38,7 +38,7 @@ export function AddScreen(): JSX.Element {
     if (params.alias === undefined) return start(...chosen.map((source) => ({ ...source, params, chosen: [source] })))
     const alias = await findAlias(params.alias.name)
     if (alias !== undefined) return setUnconfirmed({ alias, isFile: await isFile(alias), chosen, params, start })
-    start({ ...asDirectory(chosen), params: { ...params, alias: { ...params.alias, ifSeen: 'none' } }, chosen })
+    start({ ...asOne(chosen), params: { ...params, alias: { ...params.alias, ifSeen: 'none' } }, chosen })
   }
   const retry = async (failed: Upload): Promise<void> =>
     failed.chosen === undefined ? retryUpload(failed) : begin(failed.chosen, failed)
