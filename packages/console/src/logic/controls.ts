@@ -3,6 +3,10 @@ const CONTROLS: readonly (readonly [RegExp, string])[] = [
   [/repeat the command with a lower --keep[-\w]*(?:, --keep[-\w]*)*/g, 'lower its “Retention”'],
   [/run "[\w-]+ctl alias rm \S+@([\w-]+)"/g, 'remove version $1'],
   [/run "[\w-]+ctl alias rollback \S+"/g, 'roll back'],
+  [
+    /, but the request expects \w+\. List its versions with "[^"]+"/g,
+    ', so it has changed since you saw it. Try again'
+  ],
   [/with "[\w-]+ctl alias show (\S+)"/g, 'on the page of the alias $1'],
   [/with "[\w-]+ctl pin ls \w+"/g, 'on the page of the pin'],
   [/with "[\w-]+ctl denylist ls"/g, 'under “Policies”'],

@@ -19,7 +19,7 @@ import type { Loaded } from '../../state/use-loaded.ts'
 import { PIN_ACTIONS } from './bulk-actions.tsx'
 import type { SelectedPin } from './bulk-actions.tsx'
 import { FILTERS, hidesShards, loadPins } from './pin-search.ts'
-import type { Filters } from './pin-search.ts'
+import type { Filters, PinPage } from './pin-search.ts'
 import { PinTable } from './pin-table.tsx'
 
 const STATE_FILTERS = {
@@ -46,7 +46,7 @@ export function PinsScreen(): JSX.Element {
     { pause: Infinity }
   )
   const isPartial = !hasArrived(complete) && complete.error === undefined && hasArrived(quick)
-  const loaded = isPartial ? quick : complete
+  const loaded: Loaded<PinPage> = isPartial ? { value: quick.value } : complete
   const { items: pins = [], options } = loaded.value ?? {}
   // Statuses include no sizes or owners. A second request loads them afterward, so that they do not delay a search.
   const { value: sizes = [] } = useLoaded(
