@@ -60,6 +60,7 @@ const SCENARIOS: Record<string, Scenario> = {
     await follow('friends', 'init', url)
     expect(await follow('friends', 'info')).toContain(url)
     expect(await follow()).toContain('friends')
+    expect(await follow('friends', 'list')).toBe('')
   },
 
   async 'the optional features of a peer'(env, stack) {
@@ -244,6 +245,13 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
       await viaLauncher(`alias ${edit}`)
     expect(await viaLauncher(`ls @${alias}`)).toMatch(/^MODE.*\n.* moved\n$/)
   }
+
+  expect(await viaLauncher('pin ls --total')).toContain('WITH REPLICAS')
+  const csv = { ...withEnv(), stdin: await viaLauncher('--enc csv pin ls') }
+  expect((await runProgram(CTL, ['pin', 'set', '--dry-run', '-'], csv)).stderr).toContain('Would add or change 0 of')
+  const hashed = (await viaLauncher('add -Q --wait --hash blake3 tree/kept')).trim()
+  await viaLauncher(`get --car --output kept.car ${hashed}`)
+  expect(await viaLauncher('add -Q --format car kept.car')).toContain(hashed)
 
   const watch = start(stack, CTL, ['status', '--watch'], withEnv())
   expect(await viaLauncher(`pin add --wait ${cid}`)).toContain('PINNED')
