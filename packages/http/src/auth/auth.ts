@@ -249,8 +249,12 @@ export class Auth {
     // An expired token always gets 401, which makes its client log in again.
     if (verified?.isTimely !== true) return { refusal: WRONG_TOKEN, isGuess: verified === undefined }
     const { user, expiry, session } = verified
-    if (session !== undefined && (await this.#init.cluster.access.hasEnded(session)))
-      return { refusal: WRONG_TOKEN, isGuess: false }
+    try {
+      if (session !== undefined && (await this.#init.cluster.access.hasEnded(session)))
+        return { refusal: WRONG_TOKEN, isGuess: false }
+    } catch (err) {
+      return unverifiable(err)
+    }
     return { caller: { ...anonymous, user, expiresAt: 1000 * expiry, ...(session !== undefined && { session }) } }
   }
 
@@ -264,12 +268,7 @@ export class Auth {
         caller: { ...anonymous, ...login, user, ...(!expires.isZero && { expiresAt: expires.toMilliseconds() }) }
       }
     } catch (err) {
-      // The client is not authenticated, so it does not get the paths in an error of the datastore.
-      const isIncomplete = err instanceof ClusterError && err.code === 'ERR_RECORDS_INCOMPLETE'
-      const message = isIncomplete
-        ? err.message
-        : 'cannot verify the token: this peer cannot read its records. Use another peer'
-      return { refusal: { status: 503, code: 'ERR_RECORDS_INCOMPLETE', message, headers: [] }, isGuess: false }
+      return unverifiable(err)
     }
   }
 
@@ -291,6 +290,16 @@ export class Auth {
   #anonymous({ socket }: IncomingMessage): Caller {
     return { api: this.#init.api, address: this.#init.isLocalSocket === true ? 'local' : socket.remoteAddress }
   }
+}
+
+/** Refuses a token whose records cannot be read. */
+function unverifiable(err: unknown): AuthResult {
+  // The client is not authenticated, so it does not get the paths in an error of the datastore.
+  const isIncomplete = err instanceof ClusterError && err.code === 'ERR_RECORDS_INCOMPLETE'
+  const message = isIncomplete
+    ? err.message
+    : 'cannot verify the token: this peer cannot read its records. Use another peer'
+  return { refusal: { status: 503, code: 'ERR_RECORDS_INCOMPLETE', message, headers: [] }, isGuess: false }
 }
 
 /** The token of a user in a request. The name in Basic authentication is ignored. */

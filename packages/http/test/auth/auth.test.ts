@@ -6,7 +6,7 @@ import { send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
 import { serve } from '@ipfs-cluster/testing/http/serve'
 import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { describe, expect, it } from '@jest/globals'
-import { signToken, verifyToken } from '../../src/auth/jwt.ts'
+import { newSessionId, signToken, verifyToken } from '../../src/auth/jwt.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
 
@@ -28,6 +28,15 @@ describe('a token that was requested with a token', () => {
     expect(expiry).toBeGreaterThanOrEqual(before + seconds)
     expect(expiry).toBeLessThanOrEqual(Math.min(before + 100, Date.now() / 1000 + seconds + 1))
   })
+})
+
+it('refuses a session whose revocation cannot be read, and still accepts the password', async () => {
+  await using served = await serve(USERS)
+  served.cluster.access.hasEnded = () => Promise.reject(new Error('EIO: /secret/path'))
+  const token = await signToken('user', 'secret', Infinity, newSessionId())
+  const ask = (Authorization: string) => served.send({ method: 'GET', path: '/version', headers: { Authorization } })
+  expect(await ask(`Bearer ${token}`)).toMatchObject({ status: 503, body: expect.not.stringContaining('secret') })
+  expect(await ask(basic('secret'))).toMatchObject({ status: 200 })
 })
 
 describe.each([
