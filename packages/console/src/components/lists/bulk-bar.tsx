@@ -61,6 +61,8 @@ export function BulkBar<T>({ selection, all, noun, labelOf, actions }: BulkBarPr
   useLayoutEffect(() => {
     if (selection.rows.length !== pageCount || pageCount === 0) setEverything(undefined)
   }, [pageCount, selection.rows.length])
+  // Another search must not keep the matches of the previous one.
+  useLayoutEffect(() => setEverything(undefined), [all?.count])
   const run = async ({ start }: BulkAction<T>, chosen: readonly T[], form: FormData): Promise<void> => {
     const { each, report } = start(form)
     setFinished(0)
