@@ -103,8 +103,8 @@ describe('a list in CSV', () => {
     ['nonsense,a,1', 'invalid CID "nonsense"'],
     [',a,1', 'an entry has no CID'],
     [`${A},a,b,1`, 'the row has 4 cells'],
-    [`${A},a,two`, 'invalid replication_factor_min "two"'],
-    [`${A},a,"1,000"`, 'invalid replication_factor_min']
+    [`${A},a,two`, `${A} (a): invalid replication_factor_min "two"`],
+    [`${A},a,"1,000"`, `${A} (a): invalid replication_factor_min`]
   ])('reports the row %j with its number, and continues', async (row, message) => {
     expect(await namesOf(`Title\ncid,name,replication_factor_min\n${A},"a\nb",1\n${row}\n${B},c,`)).toEqual([
       `${A} a\nb`,
