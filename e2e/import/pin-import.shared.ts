@@ -15,7 +15,9 @@ export const serviceOf = ({ env }: Peer): string =>
 /** Runs an import that must succeed, and returns its summary. */
 export async function importInto(peer: Peer, ...flags: string[]): Promise<Record<string, number>> {
   const { code, stdout, stderr } = await peer.ctlOf(OUR_BINS, '--enc', 'json', 'pin', 'import', '--wait', ...flags)
-  expect({ code, stderr: stderr.slice(0, 2000) }).toEqual({ code: 0, stderr: '' })
+  // An import reports each expiry, policy or sharding that it drops. `archive.system.test.ts` checks those lines.
+  const others = stderr.replace(/^warning: .*: dropped the .*\n/gm, '')
+  expect({ code, stderr: others.slice(0, 2000) }).toEqual({ code: 0, stderr: '' })
   return JSON.parse(stdout) as Record<string, number>
 }
 
