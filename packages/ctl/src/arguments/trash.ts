@@ -1,7 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { PeerId, TrashEntry } from '@ipfs-cluster/api'
 import { duration, ExitError, string } from '@ipfs-cluster/cli-kit'
-import type { FlagValues } from '@ipfs-cluster/cli-kit'
+import type { FlagValues, TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
 /** Flags that select entries of the trash. */
@@ -15,13 +15,15 @@ export interface TrashSelection extends Partial<FlagValues<typeof trashFlags>> {
   readonly given: ReadonlySet<string>
   /** @default no limit */
   readonly limit?: number
+  /** Called after the last entry if those of a peer are missing. */
+  readonly onIncomplete?: () => void
 }
 
 /** Lists the selected entries of the trash, the newest first. Then warns of each peer whose entries are missing. */
 export async function* selectTrash(
   client: ClusterClient,
-  { since = 0, search = '', limit = 0, given }: TrashSelection,
-  stderr: { write(text: string): unknown }
+  { since = 0, search = '', limit = 0, given, onIncomplete }: TrashSelection,
+  stderr: TextSink
 ): AsyncGenerator<TrashEntry, void, void> {
   if (given.has('since') && since <= 0) throw new ExitError('error : --since must be positive, such as 30m')
   // An unset variable in a script would otherwise select everything.
@@ -34,8 +36,10 @@ export async function* selectTrash(
     yield entry
     if (++count === limit) break
   }
+  if (silent.length === 0) return
+  onIncomplete?.()
   // The role "user" cannot read the names of the peers.
-  const known = silent.length === 0 ? [] : await client.knownPeers().catch(() => [])
+  const known = await client.knownPeers().catch(() => [])
   for (const peer of silent) {
     const name = escapeControls(known.find(({ id }) => id === peer)?.peername || peer)
     stderr.write(

@@ -209,6 +209,21 @@ describe('trash', () => {
     expect(peer.requests.filter((each) => each.startsWith('POST'))).toEqual([])
   })
 
+  it.each([
+    ['restore --all', 2],
+    ['restore --all --dry-run', 2],
+    ['empty --dry-run', 2],
+    ['ls', 0]
+  ])('warns of a silent peer in "%s", and exits with %i', async (line, status) => {
+    await using peer = await cannedPeer((request) => {
+      if (request === 'GET /version') return VERSION
+      if (request !== 'GET /trash') return { stream: [] }
+      return (_, response) => response.writeHead(204, { 'x-total-count': 0, 'x-silent-peers': 'absent' }).end()
+    })
+    const result = await run(`--host ${peer.host} trash ${line}`.split(' '))
+    expect(result).toMatchObject(outcome(status, 'absent did not respond'))
+  })
+
   it('restores only the removals that --since and --search select', async () => {
     const alice = await served.user()
     const cids = [await add(alice), await add(alice)]

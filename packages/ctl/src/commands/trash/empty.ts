@@ -3,6 +3,7 @@ import { arg, bool, ExitError } from '@ipfs-cluster/cli-kit'
 import { readCid } from '../../arguments/parse.ts'
 import { selectTrash } from '../../arguments/trash.ts'
 import { CtlCommand } from '../../command.ts'
+import { EXIT } from '../../exit-status.ts'
 import type { Columns, Printer } from '../../output/printer.ts'
 import { countOf, sizeOf } from '../../output/text/humanize.ts'
 import { trashPrinter } from '../../output/trash.ts'
@@ -36,13 +37,15 @@ peer fails, the command exits with status 2.
     if (flags['dry-run'])
       return this.ask(async (client, output) => {
         let count = 0
-        for await (const entry of selectTrash(client, { given }, stderr)) {
+        let isComplete = true
+        for await (const entry of selectTrash(client, { given, onIncomplete: () => (isComplete = false) }, stderr)) {
           if (target !== 'all' && !target.equals(entry.cid)) continue
           count++
           output.print(trashPrinter, entry)
         }
         output.end()
         stderr.write(`Would delete ${countOf(count)}.\n`)
+        return isComplete ? 0 : EXIT.refused
       })
     if (!flags.force)
       throw new ExitError(

@@ -28,7 +28,7 @@ removed alias brings back the alias with its whole history.
 
 To undo the removals of the last hour, use "--all --since 1h". If a pin cannot
 be restored, the command prints the reason, continues with the remaining pins,
-and exits with status 2.
+and exits with status 2. So does --all while a peer does not respond.
 `
   static override usage = '<CID>... | --all'
   static override strict = false
@@ -48,10 +48,12 @@ and exits with status 2.
     const named = [...new Set(argv)].map((text) => ({ cid: readCid(text, 'parsing cid') }))
     return this.ask(async (client, output) => {
       await requireExtended(client, 'restore pins')
+      let isComplete = true
+      const selection = { ...flags, given, onIncomplete: () => (isComplete = !flags.all) }
       if (flags['dry-run']) {
         const missing = new Set(named.map(({ cid }) => cidToText(cid)))
         let count = 0
-        for await (const entry of selectTrash(client, { ...flags, given }, stderr)) {
+        for await (const entry of selectTrash(client, selection, stderr)) {
           if (!flags.all && !missing.delete(cidToText(entry.cid))) continue
           count++
           output.print(trashPrinter, entry)
@@ -59,7 +61,7 @@ and exits with status 2.
         output.end()
         for (const cid of missing) stderr.write(`error : ${cid}: not in the trash\n`)
         stderr.write(`Would restore ${countOf(count)}.\n`)
-        return missing.size === 0 ? 0 : EXIT.refused
+        return isComplete && missing.size === 0 ? 0 : EXIT.refused
       }
       const printer = pinPrinter(await namesFor(client, output))
       const restore = ({ cid }: { cid: CID }): Promise<PinResult | void> =>
@@ -69,7 +71,7 @@ and exits with status 2.
         })
       let total = 0
       let restored = 0
-      const entries = flags.all ? selectTrash(client, { ...flags, given }, stderr) : named
+      const entries = flags.all ? selectTrash(client, selection, stderr) : named
       for await (const pin of pMapIterable(entries, restore, { concurrency: CONCURRENCY })) {
         total++
         if (pin === undefined) continue
@@ -79,7 +81,7 @@ and exits with status 2.
       }
       output.end()
       stderr.write(`Restored ${restored} of ${countOf(total)}.\n`)
-      return restored === total ? 0 : EXIT.refused
+      return isComplete && restored === total ? 0 : EXIT.refused
     })
   }
 }
