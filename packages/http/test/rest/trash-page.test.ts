@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
-import { trashPage } from '../../src/rest/listing/trash-page.ts'
+import { entriesFrom, trashPage } from '../../src/rest/listing/trash-page.ts'
 import type { TrashSelection } from '../../src/rest/listing/trash-page.ts'
 
 const ALL: TrashSelection = { search: '', since: Infinity, limit: undefined, behind: undefined }
@@ -50,4 +50,21 @@ it('selects by age, and by a name in any case and with accents in either form', 
     (await trashPage(trash, { ...ALL, ...selection }, {})).entries.map(({ name }) => name)
   expect(await names({ search: searchKey('café') })).toEqual(['Cafe\u0301', 'CAFÉ'])
   expect(await names({ since: 3600 })).toEqual(['Cafe\u0301', 'tea'])
+})
+
+it('fails a listing if a peer goes silent after the first pass', async () => {
+  const trash = trashOf([
+    [1, 'a'],
+    [2, 'b']
+  ])
+  const failing: typeof trash = {
+    async *list(options) {
+      options?.onSilent?.('absent')
+      yield* trash.list()
+    }
+  }
+  const listAfter = async (before: typeof trash): Promise<TrashEntry[]> =>
+    Array.fromAsync(entriesFrom(await trashPage(before, { ...ALL, limit: 1 }, {}), failing, ALL, {}))
+  await expect(listAfter(trash)).rejects.toThrow('peer absent stopped responding')
+  expect(await listAfter(failing)).toHaveLength(2)
 })

@@ -86,6 +86,10 @@ export async function* entriesFrom(
   let { next } = first
   while (selection.limit === undefined && next !== undefined) {
     const page = await trashPage(trash, { ...selection, behind: next }, options)
+    // The headers are sent, so only an error can still tell the caller that entries are missing.
+    const lost = page.silent.find((peer) => !first.silent.includes(peer))
+    if (lost !== undefined)
+      throw new ClusterError('ERR_PEER_UNREACHABLE', `peer ${lost} stopped responding, so the list is incomplete`)
     yield* page.entries
     next = page.next
   }
